@@ -1,7 +1,8 @@
-//! Finds what a branch edits, by comparing its text and that of its base with the same records.
+//! Finds what a branch edits, by comparing its configuration and that of its base with the same
+//! records.
 //!
-//! The engine calls [`Branch::between`] before a plan with `-base`. A record that fits neither text
-//! is the work of somebody else: the plan leaves it alone, or is refused if it can't.
+//! The engine calls [`Branch::between`] before a plan with `-base`. A record that matches neither
+//! was changed by somebody else: the plan leaves it alone, or is refused if it can't.
 //!
 //! Read next: `planner/plan_run/branch.rs` selects the nodes of that plan.
 
@@ -50,10 +51,10 @@ pub struct Branch {
     spelling: Arc<Spelling>,
     /// The nodes and records that it edits, and those that depend on them.
     pub(crate) reached: BTreeSet<Address>,
-    /// The nodes and records that others have changed, each with the digest of what the branch
-    /// wants of it if it is declared.
+    /// The nodes and records that others have changed, each with the digest of its configuration in
+    /// the branch, if it has one.
     pub(crate) foreign: BTreeMap<Address, Option<String>>,
-    /// The nodes whose records are known to be of one of the two texts.
+    /// The nodes whose records are known to match the branch or its base.
     pub(crate) proven: BTreeSet<Address>,
     /// The data sources that it does not edit, and that may read files of the checkout.
     pub(crate) file_readers: BTreeSet<Address>,
@@ -75,7 +76,7 @@ enum Owner {
 }
 
 impl Branch {
-    /// Compares two texts that were read with the same records.
+    /// Compares two configurations that were evaluated with the same records.
     ///
     /// # Errors
     /// Fails if the branch edits what somebody else has changed.

@@ -1,8 +1,8 @@
 //! Follows each record through the skipped commits, from the oldest to this job's.
 //!
-//! A record may have gone several ways: git does not say which parent of a merge was the trunk, and
-//! Terraform's file does not say which commits it has had. All ways are kept. The plan follows them
-//! only if they agree, and is checked against each.
+//! A record may have taken several paths: git does not say which parent of a merge was the trunk,
+//! and Terraform's file does not say which commits were applied to it. All paths are kept. The plan
+//! follows them only if they agree, and is checked against each.
 
 mod text;
 
@@ -58,7 +58,7 @@ enum Subject {
 }
 
 impl<'a> Replay<'a> {
-    /// Begins with the state as it is. `finished` is the commit that it has had in full.
+    /// Begins with the state as it is. `finished` is the last commit that was fully applied.
     pub fn new(loaded: &'a LoadedState, finished: Option<&'a str>) -> Self {
         let records = applied_records(&loaded.records);
         let running = loaded.rest.as_ref().map_or(&[][..], |it| &it.running);
@@ -165,7 +165,7 @@ impl<'a> Replay<'a> {
         self.result
     }
 
-    /// Starts a trace for each record that may have had this commit already.
+    /// Starts a trace for each record to which this commit may already be applied.
     fn start_records(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
         let is_finished = self.finished == Some(commit);
 
@@ -356,7 +356,7 @@ impl CommitContent {
 }
 
 impl ReplayPath {
-    /// Leads a trace to this job's text. An edit which that text has too is no reason for doubt.
+    /// Extends a trace to this job's commit. An edit that this commit also has is no conflict.
     fn to(own: &SkippedText, mut trace: ReplayedRecord) -> Self {
         let end = own.apply_to(&trace);
         let wanted = own

@@ -32,12 +32,12 @@ pub struct SkippedEffects {
     /// The commits whose jobs would have failed in a queue too.
     pub(crate) broken: Vec<String>,
 
-    /// The ways that each record may have gone, by the address at which an apply has left it. A
+    /// The possible paths of each record through the commits, by its last applied address. A
     /// record that no commit affects has none.
     pub(crate) ways: BTreeMap<Address, Vec<ReplayPath>>,
-    /// The ways that the plan follows.
+    /// The paths that the plan follows.
     pub(crate) followed: BTreeMap<Address, ReplayedRecord>,
-    /// The records whose ways are not followed only because the plan was saved.
+    /// The records whose paths are not followed only because the plan was saved.
     unfollowed: Vec<Address>,
     /// The objects that the commits import.
     pub(crate) imports: Vec<ReplayedRecord>,
@@ -63,14 +63,14 @@ pub struct HistoryGap {
     pub may_import: bool,
 }
 
-/// One way of a record from the state to this job's commit.
+/// One possible path of a record from the state to this job's commit.
 #[derive(Debug)]
 pub(crate) struct ReplayPath {
     /// The record after the skipped commits.
     pub(crate) trace: ReplayedRecord,
     /// The record after this job's commit too.
     pub(crate) end: ReplayedRecord,
-    /// False if the record may have had those commits already, as after a turn of Terraform.
+    /// False if the record may already reflect those commits, as after an apply by Terraform.
     pub(crate) is_certain: bool,
 }
 
@@ -97,7 +97,7 @@ impl SkippedEffects {
         self.last_edit = None;
     }
 
-    /// Makes the plan that of this job's commit alone, as a saved plan is.
+    /// Stops the plan from following the skipped commits, since a saved plan can't change.
     pub fn follow_nothing(&mut self) {
         self.unfollowed
             .extend(std::mem::take(&mut self.followed).into_keys());
@@ -108,12 +108,13 @@ impl SkippedEffects {
         self.held_alike.contains(&(commit.to_owned(), node.clone()))
     }
 
-    /// Returns true if the commits do something to a record that this job's text may not show.
+    /// Returns true if the commits do something to a record that this job's configuration may not
+    /// show.
     pub(crate) fn has_traces(&self) -> bool {
         !self.followed.is_empty()
     }
 
-    /// Returns the way that the plan follows for the record which an apply has left at `home`.
+    /// Returns the path that the plan follows for the record which an apply has left at `home`.
     pub(crate) fn trace(&self, home: &Address) -> Option<&ReplayedRecord> {
         self.followed.get(home)
     }

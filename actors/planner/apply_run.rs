@@ -328,7 +328,7 @@ impl ApplyRun<'_> {
         order
     }
 
-    /// Fails if a newer job has come. One that comes later will see the locks.
+    /// Fails if a newer job has started. One that comes later will see the locks.
     async fn check_claim(&self) -> Result<(), RunError> {
         match &self.claim {
             Some(claim) => claim.check(&self.context.locker.state().newest().await?),

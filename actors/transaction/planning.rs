@@ -155,7 +155,7 @@ impl Handler<Move> for Transaction {
     }
 }
 
-/// Fails if a newer job has come.
+/// Fails if a newer job has started.
 async fn check_turn(locker: &Locker, trunk: Option<&TrunkOptions>) -> Result<(), RunError> {
     let holder = locker.holder();
     match trunk.filter(|_| is_ranked(holder)) {

@@ -1,4 +1,4 @@
-//! Tells which of the commits before a job's own may have had a job that has not run.
+//! Finds the commits that a job skips: those before its own whose jobs have not run.
 
 use super::{JobOrder, TrunkOptions};
 use pravo_model::newest::{FinishedJob, UnfinishedJob};
@@ -18,7 +18,7 @@ pub struct CommitRange {
     attempts: Vec<UnfinishedJob>,
 }
 
-/// Says what a job has to make of an earlier commit.
+/// Says how a job treats an earlier commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommitRole {
     /// The commit may have a job that has not run.
@@ -89,7 +89,7 @@ impl TrunkOptions {
             return new;
         };
 
-        // A plan out of turn may fail only for lack of the commits before it.
+        // A job that runs too early may fail just because the earlier commits are not applied.
         let is_next = stretch.is_next || stretch.merges_drafts;
         let was_sound = old
             .attempts

@@ -1,4 +1,4 @@
-//! The newest job that has taken up the whole root, which is stored as `newest.json`.
+//! The newest job that has started to apply the whole root, which is stored as `newest.json`.
 
 use crate::Time;
 use serde::{Deserialize, Serialize};
@@ -15,12 +15,12 @@ pub struct NewestJobMark {
     /// The last job that has left no work. Earlier releases did not note it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finished: Option<FinishedJob>,
-    /// The jobs with a number that have run since then, the lowest first.
+    /// The jobs with `-sequence` that have run since then, the lowest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attempts: Vec<UnfinishedJob>,
 }
 
-/// A job that has had its turn and has not finished. It is running, has failed or was killed.
+/// A job that has started and not finished. It is running, has failed or was killed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnfinishedJob {
     /// The value of `-sequence`.
@@ -65,7 +65,7 @@ pub struct FinishedJob {
 }
 
 impl NewestJobMark {
-    /// Returns the last finished job. The mark of an earlier release is taken for that of one.
+    /// Returns the last finished job. The mark of an earlier release counts as finished.
     pub fn last_finished(&self) -> Option<FinishedJob> {
         let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| FinishedJob {
             commit: self.commit.clone(),

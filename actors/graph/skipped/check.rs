@@ -1,7 +1,7 @@
 //! Proves that each change of a plan is what a queue would do after the skipped commits.
 //!
-//! An update needs no proof. A create needs that no commit imports its object. To give up an object
-//! needs that every commit was evaluated, and that none of them edits or keeps that object.
+//! An update needs no proof. A create is safe if no commit imports its object. A destroy or a
+//! forget is safe if every commit was evaluated, and none of them edits or keeps the object.
 
 use super::trace::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
 use super::{HistoryGap, ReplayPath, SkippedEffects};
@@ -23,7 +23,7 @@ impl ResourceGraph {
     /// Returns warnings about the commits that were skipped, or for which no proof is needed.
     ///
     /// # Errors
-    /// Fails if a job with a number lacks the proof for a change.
+    /// Fails if a job with `-sequence` lacks the proof for a change.
     pub(crate) fn check_skipped(
         &self,
         plan: &Plan,
@@ -71,7 +71,7 @@ impl SkippedEffects {
         objection.summary.trim_end_matches(':').to_owned()
     }
 
-    /// Returns the error with which a job stops for want of a proof.
+    /// Returns the error for a job that lacks a proof.
     pub fn refusal(objection: Diagnostic) -> RunError {
         let help = "if the skipped commits will never be applied, pass -allow-skipped";
         job_order_error(objection.with_help(help), codes::SKIPPED_COMMIT)
@@ -138,7 +138,8 @@ impl Check<'_> {
         found
     }
 
-    /// Objects where a saved plan destroys an object that a new plan would move, forget or keep.
+    /// Reports a conflict if a saved plan destroys an object that a new plan would move, forget or
+    /// keep.
     fn objections_to_saved_plan(&self) -> impl Iterator<Item = Diagnostic> {
         let is_destroyed = |home: &&Address| {
             self.changes
@@ -149,7 +150,7 @@ impl Check<'_> {
         homes.filter_map(|home| self.objection_to_way(home, self.skipped.ways.get(home)?.first()?))
     }
 
-    /// Fails if the plan gives up the object of a record that came after the replay.
+    /// Fails if the plan destroys or forgets a record that was written after the replay.
     fn refuse_new_records(&self) -> Result<(), RunError> {
         let is_new = |home: &&Address| {
             !self.changes[home].extras.is_planned_import && !self.skipped.ways.contains_key(*home)
@@ -164,7 +165,7 @@ impl Check<'_> {
         }
     }
 
-    /// Objects if the plan leaves a record in another place than a queue does.
+    /// Reports a conflict if the plan leaves a record in another place than a queue does.
     fn objection_to_way(&self, home: &Address, way: &ReplayPath) -> Option<Diagnostic> {
         let ReplayPath { trace, end, .. } = way;
         let change = self.changes.get(home);
@@ -199,7 +200,8 @@ impl Check<'_> {
         Some(self.objection(&trace.commit, verb, home))
     }
 
-    /// Objects if the plan gives up an object that a queue would have changed first.
+    /// Reports a conflict if the plan destroys or forgets an object that a queue would have changed
+    /// first.
     fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
         let change = self.changes.get(home).filter(|it| it.gives_up_object())?;
         let traces = self.skipped.ways.get(home)?.iter().map(|it| &it.trace);
@@ -217,7 +219,7 @@ impl Check<'_> {
         Some(self.objection(commit, verb, home))
     }
 
-    /// Objects if the plan creates what a queue would have imported.
+    /// Reports a conflict if the plan creates what a queue would have imported.
     fn objection_to_create(&self, import: &ReplayedRecord) -> Option<Diagnostic> {
         let address = self.destination(import)?;
         (import.course == ReplayOutcome::Recorded && self.creates(address))

@@ -18,7 +18,7 @@ pub(crate) struct ReplayedRecord {
     pub(crate) commit: Name,
 
     pub(crate) start: StartEvidence,
-    /// The arguments in the commit that the record is taken to have.
+    /// The arguments in the commit that the record is assumed to reflect.
     pub(crate) applied: Option<Arguments>,
     /// The reasons why the object can't be destroyed as it is, the oldest first.
     pub(crate) doubts: Vec<ReplayConflict>,
@@ -60,8 +60,8 @@ pub(crate) enum ReplayOutcome {
     Undecided,
 }
 
-/// The evidence that a record has had a commit already, the weakest first. Only the traces with
-/// the strongest evidence count.
+/// The evidence that a commit was already applied to a record, the weakest first. Only the traces
+/// with the strongest evidence count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum StartEvidence {
     /// The commit is the oldest that is read.
@@ -70,7 +70,7 @@ pub(crate) enum StartEvidence {
     Declared,
     /// The commit configures the resource as it is recorded.
     Fitting,
-    /// The commit's job was the last to finish, and Terraform has not taken a turn since.
+    /// The commit's job was the last to finish, and Terraform has not applied since.
     Finished,
     /// The record names the commit.
     Named,
@@ -141,7 +141,7 @@ impl ReplayedRecord {
         self.lifecycle.prevent_destroy || self.lifecycle.forget
     }
 
-    /// Adds a doubt, unless the same edit has been noted for an older commit.
+    /// Adds a conflict, unless the same edit has been noted for an older commit.
     pub(crate) fn doubt(&mut self, new: ReplayConflict) {
         let is_noted = self.doubts.iter().any(|old| match (old, &new) {
             (

@@ -1,6 +1,6 @@
-//! Makes the records due for a read whose objects may have gone with another one.
+//! Marks records for a refresh if a destroy may have removed their objects too.
 //!
-//! A role takes its policies along, and a file may be the very one of another record. So the
+//! Destroying a role removes its policies, and two records may manage one file. So the
 //! *neighbours* of an object that is destroyed or gone lose their refresh time: the records that
 //! use it, and those of its type and name. Their revisions stay, so no saved plan becomes stale.
 //!
@@ -34,7 +34,7 @@ enum Link {
 /// The neighbours of the objects that an apply is going to lose.
 #[derive(Default)]
 pub(super) struct Neighbours {
-    /// The links to each of those objects, with the index of its job.
+    /// The links to each of those objects, with the index of its task.
     lost: Vec<(Link, usize)>,
     /// The types that have a [`Link::Name`] among them.
     types: HashSet<Name>,
@@ -144,7 +144,7 @@ fn names(graph: &ResourceGraph, record: &Record) -> Vec<Link> {
 }
 
 impl ApplyRun<'_> {
-    /// Puts the neighbours in doubt that this apply has not locked. After a kill, the locks of the
+    /// Marks the neighbours that this apply has not locked. After a kill, the locks of the
     /// others have the same effect.
     pub(super) async fn mark_before_steps(&mut self) {
         let records = std::mem::take(&mut self.neighbours.outside);
@@ -152,7 +152,7 @@ impl ApplyRun<'_> {
         self.mark_all_for_refresh(records).await;
     }
 
-    /// Puts the neighbours of the objects in doubt that were in fact lost.
+    /// Marks the neighbours of the objects that were in fact lost.
     pub(super) async fn mark_after_steps(&self) {
         let failures = match self.damaged().await {
             Ok(records) => self.mark_all_for_refresh(records).await,
@@ -214,7 +214,7 @@ impl ApplyRun<'_> {
         Ok(records.into_values().filter(is_damaged).collect())
     }
 
-    /// Takes the refresh time from records. Returns the address and the reason for each failure.
+    /// Clears the refresh time of records. Returns the address and the reason for each failure.
     async fn mark_all_for_refresh(&self, mut records: Vec<Arc<Versioned<Record>>>) -> Vec<String> {
         records.retain(|record| record.refreshed_at.is_some());
         let failure = async |record: &Arc<Versioned<Record>>| {

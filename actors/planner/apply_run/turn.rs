@@ -1,4 +1,4 @@
-//! Decides if it is the turn of an apply, before it takes any lock.
+//! Decides if an apply may start, has to wait or is superseded, before it takes any lock.
 //!
 //! A job writes the mark of the newest job and then looks at the locks. Every job takes its locks
 //! and then reads that mark. So of two jobs, either the older one gives way or the newer one sees
@@ -57,7 +57,7 @@ impl<'a> NewestClaim<'a> {
         })
     }
 
-    /// Fails if a newer job has come, whose work this one must leave alone.
+    /// Fails if a newer job has started, whose work this one must leave alone.
     pub(super) fn check(&self, newest: &NewestJobMark) -> Result<(), RunError> {
         // With `-allow-older`, only a whole plan has lowered the number in the mark.
         if self.is_whole || !self.rank.trunk.allows_older {
@@ -73,7 +73,7 @@ impl<'a> NewestClaim<'a> {
         }
     }
 
-    /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
+    /// Marks this job as the newest. Returns true if it takes over the work of older jobs.
     async fn mark(&self, locker: &Locker, now: Time) -> Result<bool, RunError> {
         let next = |old: &NewestJobMark| self.next_mark(old, now);
         let old = locker.state().update_newest(next).await?;
@@ -85,7 +85,7 @@ impl<'a> NewestClaim<'a> {
         Ok(rank.has_number() || rank.trunk.is_unattended && follows())
     }
 
-    /// Returns the mark after this job has taken up the whole root.
+    /// Returns the mark after this job has started on the whole root.
     fn next_mark(&self, old: &NewestJobMark, now: Time) -> Result<NewestJobMark, RunError> {
         if !self.rank.trunk.allows_older {
             self.check(old)?;
@@ -101,8 +101,8 @@ impl<'a> NewestClaim<'a> {
 /// For a saved plan, `later` has the changes that are not selected.
 ///
 /// # Errors
-/// Fails if a newer job has come. Also fails if an older one is or was running, unless this job can
-/// plan again.
+/// Fails if a newer job has started. Also fails if an older one is or was running, unless this job
+/// can plan again.
 pub(super) async fn take(
     context: &RunContext,
     plan: &Plan,
@@ -161,7 +161,7 @@ pub(super) async fn take(
     Ok(ApplyTurn::Again(awaited))
 }
 
-/// Notes in the mark that this job has its turn, so that its commit is not skipped if it fails.
+/// Notes in the mark that this job has started, so that its commit is not skipped if it fails.
 ///
 /// # Errors
 /// Fails if the mark can't be written.
@@ -175,7 +175,7 @@ pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<()
     context.locker.state().update_newest(next).await.map(drop)
 }
 
-/// Notes in the mark that this job has applied a plan that left nothing of its commit.
+/// Notes in the mark that this job has applied all of its commit.
 ///
 /// # Errors
 /// Fails if the mark can't be written.
@@ -201,7 +201,7 @@ async fn note_finished(rank: JobOrder<'_>, locker: &Locker, plan: &Plan) -> Resu
     locker.state().update_newest(next).await.map(drop)
 }
 
-/// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
+/// Marks this job as the newest. Returns true if it takes over the work of older jobs.
 async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
     let renewal = others::renewal(
         &context.graph,

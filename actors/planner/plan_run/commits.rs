@@ -20,7 +20,7 @@ struct Touched<'a> {
 }
 
 impl PlanRun<'_> {
-    /// Spares a job its plan if a newer one has come already.
+    /// Fails before planning if a newer job has already started.
     pub(super) fn refuse_if_superseded(&self) -> Result<(), RunError> {
         match self.context.rank() {
             Some(rank) if !rank.trunk.allows_older => rank.refuse_if_superseded(&self.newest),

@@ -59,7 +59,7 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    /// Returns true if this plan may want anything of these nodes that a renewal does not do.
+    /// Returns true if this plan may change these nodes beyond what the running `-replace` does.
     fn has_own_work(&self, nodes: &BTreeSet<&Address>, renewal: &ForcedChanges) -> bool {
         let graph = &self.context.graph;
         let is_own = |node: &&Address| {
@@ -186,7 +186,8 @@ impl PlanRun<'_> {
                     .is_some_and(|it| it.covers(node, fingerprint))
             };
 
-            // A job with a number also answers for the outputs, which an apply writes last.
+            // A job with `-sequence` is also responsible for the outputs, which an apply writes
+            // last.
             if !rank.has_number() && self.unfinished(apply).all(is_renewed) {
                 continue;
             }

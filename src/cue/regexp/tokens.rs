@@ -234,7 +234,7 @@ impl<'a> Tokens<'a> {
         if !is_escaped || c.is_ascii() && !c.is_ascii_alphanumeric() {
             return Ok(c.into());
         }
-        let mut controls = crate::text::quote::CONTROL_ESCAPES.into_iter();
+        let mut controls = crate::syntax::chars::CONTROL_ESCAPES.into_iter();
         let control = controls.find(|(_, letter)| *letter == c && c != 'b');
         control.map(|(control, _)| control.into()).ok_or(BAD_ESCAPE)
     }

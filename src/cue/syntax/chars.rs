@@ -2,6 +2,17 @@
 
 use unicode_general_category::{GeneralCategory as G, get_general_category};
 
+/// The control characters that a backslash and a letter stand for.
+pub(crate) const CONTROL_ESCAPES: [(char, char); 7] = [
+    ('\x07', 'a'),
+    ('\x08', 'b'),
+    ('\t', 't'),
+    ('\n', 'n'),
+    ('\x0b', 'v'),
+    ('\x0c', 'f'),
+    ('\r', 'r'),
+];
+
 /// Returns true for a letter of an identifier, which is Unicode category L.
 pub fn is_letter(c: char) -> bool {
     if c.is_ascii() {

@@ -6,7 +6,7 @@ pub use quote::{
     Form, is_identifier, push_quoted, quote_bytes, quote_label, quote_multi, quote_string,
 };
 
-use crate::text::quote::CONTROL_ESCAPES;
+use super::chars::CONTROL_ESCAPES;
 
 /// The reason why a literal is invalid.
 #[derive(Clone, PartialEq, Eq, Debug)]

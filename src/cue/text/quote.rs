@@ -1,19 +1,9 @@
 //! Double-quoted texts inside messages, with the escapes of Go's `%q`.
 
+use crate::syntax::chars::CONTROL_ESCAPES;
 use std::fmt::Write;
 
 use super::unicode;
-
-/// The control characters that a backslash and a letter stand for.
-pub(crate) const CONTROL_ESCAPES: [(char, char); 7] = [
-    ('\x07', 'a'),
-    ('\x08', 'b'),
-    ('\t', 't'),
-    ('\n', 'n'),
-    ('\x0b', 'v'),
-    ('\x0c', 'f'),
-    ('\r', 'r'),
-];
 
 /// Which characters a quoted text keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

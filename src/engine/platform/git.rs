@@ -15,7 +15,6 @@ use super::Platform;
 use pravo_model::Time;
 use pravo_model::transaction::Commit;
 use rustix::fs::{Access, access};
-use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -145,12 +144,6 @@ impl Git {
     fn names(&self, arguments: &[&str]) -> Result<Vec<String>, String> {
         let text = self.text(arguments)?;
         Ok(text.split_terminator('\0').map(str::to_owned).collect())
-    }
-
-    /// Returns the paths of all files that git tracks.
-    pub(crate) fn tracked_paths(&self) -> Result<BTreeSet<PathBuf>, String> {
-        let names = self.names(&["ls-files", "-z"])?;
-        Ok(names.iter().map(|it| self.directory.join(it)).collect())
     }
 
     /// Returns the files that differ between two commits, or between one and the checkout.

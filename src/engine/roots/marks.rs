@@ -1,4 +1,4 @@
-//! Marks every root for a job, so that the promise of jobs on one state holds for each.
+//! Records a job as the newest in every root, so that older jobs stop in all of them.
 //!
 //! There is no lock across roots. Readers are marked before the roots that they read, so an older
 //! job that finds a root superseded finds its readers superseded too.
@@ -32,7 +32,7 @@ pub(super) enum MarkOutcome {
     Own,
     /// An older job has been running since the preview, or still is.
     Overtaken,
-    /// The root can't be marked, for example because a newer job has come.
+    /// The root can't be marked, for example because a newer job has started.
     Failed(Error),
 }
 

@@ -124,7 +124,7 @@ impl Run {
     }
 
     /// Returns the rules that the skipped commits declare. If those were not read, the declared
-    /// rules stand in for them in a job with a number.
+    /// rules stand in for them in a job with `-sequence`.
     fn skipped_rules(&self) -> NamedRules {
         let Some(skipped) = self.session().skipped() else {
             return NamedRules::new();

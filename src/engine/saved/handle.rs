@@ -53,7 +53,7 @@ impl Project {
         self.apply_and_show(plan, options, |_| {})
     }
 
-    /// Like [`Project::apply`]. If a job with a number plans again, `show` gets each new plan
+    /// Like [`Project::apply`]. If a job with `-sequence` plans again, `show` gets each new plan
     /// before it is applied.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! Applies a plan file for a job with a number, which other jobs may have overtaken.
+//! Applies a plan file for a job with `-sequence`, which other jobs may have overtaken.
 //!
 //! A file that is still current is applied as it is. If only older jobs have made it stale, it is a
 //! limit: the job plans again, and each of those plans may do no more than the file shows.

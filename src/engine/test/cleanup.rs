@@ -40,14 +40,16 @@ impl Runner<'_> {
                 (ProcessStatus::Gone, _) | (ProcessStatus::Unknown, true) => {
                     self.destroy(&manifest, self.prepare_again(&manifest), &mut cleanup);
                 }
-                (ProcessStatus::Alive, _) => cleanup.diagnostics.push(Diagnostic::warning(format!(
-                    "another command is running {path}, so its objects are left to it"
-                ))),
-                (ProcessStatus::Unknown, false) => cleanup.diagnostics.push(Diagnostic::warning(format!(
-                    "a command on another machine has objects of {path}; if it has ended, run {}",
-                    self.context.command(
-                    "test -cleanup"
-)))),
+                (ProcessStatus::Alive, _) => cleanup.diagnostics.push(Diagnostic::warning(
+                    format!("another command is running {path}, so its objects are left to it"),
+                )),
+                (ProcessStatus::Unknown, false) => {
+                    cleanup.diagnostics.push(Diagnostic::warning(format!(
+                        "a command on another machine has objects of {path}; if it has ended, \
+                         run {}",
+                        self.context.command("test -cleanup")
+                    )))
+                }
             }
         }
         Ok(cleanup)

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 /// The facts by which an apply tells if another job has got ahead of its plan.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ObservedJobs {
-    /// True if the plan answers for the whole root, and not for a part that the user has selected.
+    /// True if the plan covers the whole root, and not a part that the user has selected.
     pub is_whole: bool,
     /// True if the plan is a part that `-only` or `-except` has selected, and not that of a branch.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -58,10 +58,10 @@ const WRITING: [(&str, &str, [bool; 3]); 28] = [
 /// The commands that write no state of the root. `force-unlock` is `state unlock` for many locks.
 const OTHERS: &str = "adopt, completions, console, cue, eval, fmt, force-unlock, get, graph, id, \
     id new, id show, mcp, metadata, metadata functions, output, plan list, plan show, plugin, \
-    plugin serve, policy, policy list, protect, protect show, providers, providers schema, schema, \
-    show, state, state check-store, state dependents, state graph, state list, state locks, \
-    state log, state pull, state query, state show, state verify, test, validate, version, view, \
-    why, workspace, workspace list, workspace select, workspace show";
+    plugin serve, policy, policy list, protect, protect show, providers, providers lock, \
+    providers schema, schema, show, state, state check-store, state dependents, state graph, \
+    state list, state locks, state log, state pull, state query, state show, state verify, test, \
+    validate, version, view, why, workspace, workspace list, workspace select, workspace show";
 
 /// The errors of commands that were let in, and then found nothing to clean up.
 const NOTHING_TO_DO: [&str; 2] = ["cannot read recovery.json", "is not locked"];

@@ -23,7 +23,7 @@ impl PreviewedTurn<'_> {
     /// preview, so that the root has to be planned again. `rules` are the declared policies.
     ///
     /// # Errors
-    /// Fails if a newer job has come, or if the state can't be read or written.
+    /// Fails if a newer job has started, or if the state can't be read or written.
     pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
         let Some(claim) = NewestClaim::new(self.rank(), self.preview, None) else {
             return Ok(false);

@@ -82,7 +82,7 @@ impl Folder<'_> {
         }
     }
 
-    /// Returns the backend as one that publishes if the state does, and the checkout does not say.
+    /// Returns the backend with `publish_tfstate` taken from the state, if the checkout lacks it.
     /// A branch may be older than the setting.
     pub(crate) fn as_remembered(&self, backend: &Backend, state: &State) -> Backend {
         let mut remembered = backend.clone();

@@ -1,5 +1,5 @@
-//! Compares Terraform's state file with pravo's state. Any file but the last one that pravo has
-//! seen is news, and so is no file.
+//! Compares Terraform's state file with pravo's state. The file is either the last version that
+//! pravo has seen, a new one, or missing.
 
 use super::Folder;
 use super::stored_file::read_tfstate;
@@ -164,8 +164,8 @@ pub(super) fn read_named(
     Ok(Some(file))
 }
 
-/// Returns true if it is news that a backend has no file. The file of a root that does not publish
-/// may be deleted, but on a server "no file" may also mean another login.
+/// Returns true if a missing file is a conflict. The file of a root that does not publish
+/// may be deleted, but on a server "no file" may also mean wrong credentials.
 pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, sync: &TfstateSync) -> bool {
     let is_on_server = place.server.is_some() && !server::is_of_copy(place, sync);
     sync.expects_file() && (backend.is_published || is_on_server)
@@ -183,7 +183,8 @@ pub(crate) fn missing(place: &Tfstate, commands: &CommandHints) -> Diagnostic {
     ))
 }
 
-/// Returns the error for a file that has changed and can't be imported unasked, with what differs.
+/// Returns the error for a file that has changed and can't be imported automatically, with what
+/// differs.
 pub(super) fn conflict(
     name: &str,
     file: &TfstateContents,

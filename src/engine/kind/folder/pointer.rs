@@ -17,7 +17,7 @@ use std::path::Path;
 /// The name of the pointer in a bucket, below the prefix that the state would have by default.
 const KEY: &str = "elsewhere.json";
 
-/// The content of a pointer. It has no endpoint, so it can't send a reader's login anywhere.
+/// The content of a pointer. It has no endpoint, so it can't send a reader's credentials anywhere.
 #[derive(PartialEq, Serialize, Deserialize)]
 pub(super) struct StatePointer {
     /// The URL of the state, or its path. The path starts at the directory of a local file, and
@@ -28,7 +28,7 @@ pub(super) struct StatePointer {
 }
 
 impl StatePointer {
-    /// Reads the pointer of a file. Whoever may not read there goes on without it.
+    /// Reads the pointer of a file. A reader without access continues without it.
     pub(super) fn read(
         context: &Context,
         place: &Tfstate,

@@ -2,11 +2,14 @@
 
 use super::{Git, is_hash};
 use pravo_actors::{Ancestry, CommitHeader, CommitRelation};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
 
 /// The headers that this process has read, by commit. Each root and each round needs the same.
 static HEADERS: Mutex<BTreeMap<String, CommitHeader>> = Mutex::new(BTreeMap::new());
+
+/// The pairs of a commit and an ancestor that this process has found. No fetch can change them.
+static ANCESTORS: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
 
 /// The history of a repository. It is asked about one commit of its own.
 #[derive(Debug)]
@@ -71,6 +74,13 @@ impl Ancestry for History {
     fn relations(&self, own: &str, others: &[&str]) -> Vec<CommitRelation> {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
 
+        let mut ancestors = ANCESTORS.lock().unwrap_or_else(PoisonError::into_inner);
+        for &other in others {
+            if ancestors.contains(&(own.to_owned(), other.to_owned())) {
+                answers.insert(other.to_owned(), CommitRelation::Older);
+            }
+        }
+
         // The commits come from the state, so git must not get any other text.
         let is_new = |text: &&str| is_hash(text) && !answers.contains_key(*text);
         let new = Vec::from_iter(others.iter().copied().filter(is_new));
@@ -80,6 +90,11 @@ impl Ancestry for History {
                     .map(|&hash| (hash.to_owned(), CommitRelation::Unknown)),
             );
             answers.extend(self.ask(own, &new).unwrap_or_default());
+
+            let older = new
+                .iter()
+                .filter(|&&it| answers[it] == CommitRelation::Older);
+            ancestors.extend(older.map(|&it| (own.to_owned(), it.to_owned())));
         }
 
         let relation = |hash: &&str| {

@@ -48,16 +48,24 @@ impl Snapshots {
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         if !known.contains_key(commit) {
-            let checkout = self
-                .checkout
-                .get_or_init(|| Checkout::list(git).map(Arc::new))
-                .as_ref()?;
+            let checkout = self.checkout(git)?;
             known.insert(
                 commit.to_owned(),
                 Snapshot::new(git, commit, checkout)?.into(),
             );
         }
         Ok(Arc::clone(&known[commit]))
+    }
+
+    /// Returns the paths of all files that git tracks.
+    pub(crate) fn tracked_paths(&self, git: &Git) -> Result<BTreeSet<PathBuf>, String> {
+        Ok(self.checkout(git)?.tracked.clone())
+    }
+
+    fn checkout(&self, git: &Git) -> Result<&Arc<Checkout>, &String> {
+        self.checkout
+            .get_or_init(|| Checkout::list(git).map(Arc::new))
+            .as_ref()
     }
 }
 

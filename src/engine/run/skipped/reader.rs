@@ -58,7 +58,7 @@ impl<'a> CommitReader<'a> {
         git: &'a Git,
         is_first: bool,
     ) -> Self {
-        let tracked = git.tracked_paths().unwrap_or_default();
+        let tracked = context.snapshots.tracked_paths(git).unwrap_or_default();
         Self {
             context,
             start,
