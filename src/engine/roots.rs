@@ -18,7 +18,7 @@ mod retired;
 mod select;
 mod survey;
 
-pub use crate::search::Ignored;
+pub use crate::search::PassedOver;
 pub use preview::Previews;
 pub use report::{Report, RootReport, Status};
 
@@ -89,7 +89,7 @@ pub struct Roots {
     options: RootsOptions,
     /// The roots, sorted by directory. The other modules name a root by its index here.
     members: Vec<Member>,
-    passed_over: Vec<Ignored>,
+    passed_over: Vec<PassedOver>,
 }
 
 struct Member {
@@ -126,7 +126,7 @@ impl Roots {
     }
 
     /// Returns the selected directories that are not taken for roots, and that no root uses.
-    pub fn passed_over(&self) -> &[Ignored] {
+    pub fn passed_over(&self) -> &[PassedOver] {
         &self.passed_over
     }
 

@@ -6,7 +6,7 @@ mod find;
 pub(crate) mod readers;
 mod reads;
 
-pub use find::Ignored;
+pub use find::PassedOver;
 pub(crate) use find::{Candidate, FoundRoots, below};
 pub(crate) use readers::warnings_about_readers;
 pub(crate) use reads::Reads;

@@ -1,6 +1,6 @@
 //! The result of previewing or applying many roots, and its formats.
 
-use super::{Ignored, Root};
+use super::{PassedOver, Root};
 use crate::applied::Applied;
 use crate::document::{PlanDocument, TextOptions, text_of};
 use crate::error::Error;
@@ -19,7 +19,7 @@ pub struct Report {
     /// The roots, in the order in which they are applied.
     pub roots: Vec<RootReport>,
     /// The directories that were not taken for roots.
-    pub passed_over: Vec<Ignored>,
+    pub passed_over: Vec<PassedOver>,
     /// The error that has ended an apply and belongs to no single root, such as an interrupt.
     pub error: Option<Error>,
 }

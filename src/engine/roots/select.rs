@@ -3,7 +3,7 @@
 use super::RootsOptions;
 use crate::error::Error;
 use crate::project::Project;
-use crate::search::{FoundRoots, Ignored};
+use crate::search::{FoundRoots, PassedOver};
 use pravo_terraform::Assignment;
 use std::path::{Path, PathBuf};
 
@@ -55,7 +55,7 @@ impl FoundRoots {
 
     fn no_root(&self, summary: String) -> Error {
         let mut detail = String::new();
-        for Ignored { dir, reason } in &self.passed_over {
+        for PassedOver { dir, reason } in &self.passed_over {
             detail += &format!("  {dir} is skipped: {reason}\n");
         }
         detail += "  A root holds a state, or names one with a backend block or in its settings.";

@@ -29,7 +29,7 @@ const STATES: [&str; 3] = [
 /// A directory that looks like a root, and is not taken for one.
 #[derive(Clone, Debug, serde::Serialize)]
 #[non_exhaustive]
-pub struct Ignored {
+pub struct PassedOver {
     /// The directory, relative to that of the command.
     pub dir: String,
     /// The cause, such as `it names no state`.
@@ -47,7 +47,7 @@ pub(crate) struct Candidate {
 pub(crate) struct FoundRoots {
     /// The roots, sorted by directory.
     pub(crate) roots: Vec<Candidate>,
-    pub(crate) passed_over: Vec<Ignored>,
+    pub(crate) passed_over: Vec<PassedOver>,
 }
 
 type Candidates = BTreeMap<PathBuf, Candidate>;
@@ -77,10 +77,12 @@ pub(crate) fn below(caller: &Project, top: &Path) -> Result<FoundRoots, Error> {
     }
 
     let roots = sort_out(candidates, &mut passed_over);
-    let passed_over = passed_over.into_iter().map(|(directory, reason)| Ignored {
-        dir: relative(&directory, top),
-        reason,
-    });
+    let passed_over = passed_over
+        .into_iter()
+        .map(|(directory, reason)| PassedOver {
+            dir: relative(&directory, top),
+            reason,
+        });
     Ok(FoundRoots {
         roots,
         passed_over: passed_over.collect(),
