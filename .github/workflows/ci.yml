@@ -29,7 +29,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
-      with:
+        with:
           key: ${{ matrix.part }}
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.part }}
