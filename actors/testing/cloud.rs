@@ -214,7 +214,7 @@ fn lost() -> CallError {
     }
 }
 
-/// A call that is running until this is dropped.
+/// Counts a call as running until it is dropped.
 struct AtWork<'a>(&'a Cloud);
 
 impl Drop for AtWork<'_> {

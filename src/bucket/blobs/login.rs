@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 /// The credentials for one bucket, once a request has needed them.
 pub(super) type Login = Arc<tokio::sync::Mutex<Option<Grant>>>;
 
-/// The credentials to Azure and Google, so that a command logs in once for each bucket. Clones
+/// The credentials for Azure and Google, so that a command logs in once for each bucket. Clones
 /// share them.
 #[derive(Clone, Default)]
 pub struct Logins {

@@ -17,7 +17,7 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
 type Used = Vec<(BucketLocation, Arc<Bucket>)>;
 
-/// The buckets that an operation has opened, and its credentials to them.
+/// The buckets that an operation has opened, and its credentials for them.
 #[derive(Clone, Default)]
 pub(super) struct Buckets {
     used: Arc<Mutex<Used>>,

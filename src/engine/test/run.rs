@@ -23,7 +23,7 @@ use std::time::Instant;
 /// The maximum number of applies of a run in which each leaves work for the next.
 const MAX_APPLIES: usize = 10;
 
-/// One run while it is running.
+/// A run in progress.
 struct Attempt<'a> {
     runner: &'a Runner<'a>,
     script: &'a dyn TestScript,
