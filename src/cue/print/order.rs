@@ -179,6 +179,12 @@ impl Orders {
                 .then(a.mentions[0].round.cmp(&b.mentions[0].round))
         });
 
+        let gaps = gaps(ev, around.literals, &rows, &places, &joined);
+        let stand_together = |a: &Row<'_>, b: &Row<'_>| {
+            let next_gap = gaps.get(gaps.partition_point(|gap| *gap <= a.pos));
+            a.is_joined && b.is_joined && next_gap.is_none_or(|gap| *gap >= b.pos)
+        };
+
         for row in &rows {
             places.remove(&row.mentions[0].literal);
         }
@@ -191,7 +197,7 @@ impl Orders {
             current.file += 1;
             // The last fields of the rows before. Rows that stand side by side all follow these.
             let mut ends: SmallVec<[usize; 4]> = SmallVec::new();
-            for side_by_side in file.chunk_by(|a, b| a.is_joined && b.is_joined) {
+            for side_by_side in file.chunk_by(stand_together) {
                 let mut next_ends = SmallVec::new();
                 for row in side_by_side {
                     let mut before = ends.clone();
@@ -254,6 +260,28 @@ fn row<'a>(
     }
 }
 
+/// Returns the sorted positions of the literals that give no field. Such a literal separates the
+/// rows before it from those behind it.
+fn gaps(ev: &Evaluator, v: VId, rows: &[Row<'_>], places: &Places, joined: &[Operand]) -> Vec<Pos> {
+    if rows.len() < 2 {
+        return Vec::new();
+    }
+
+    let mut with_fields =
+        SmallVec::<[SId; 8]>::from_iter(rows.iter().map(|row| row.mentions[0].literal));
+    with_fields.sort_unstable();
+    let is_gap = |literal: &SId| {
+        with_fields.binary_search(literal).is_err()
+            && !places.contains_key(literal)
+            && joined.binary_search(&Operand::Literal(*literal)).is_err()
+    };
+
+    let literals = ev.structs(v).iter().map(|info| info.lit).filter(is_gap);
+    let mut gaps = Vec::from_iter(literals.map(|it| ev.program.struct_lit(it).pos));
+    gaps.sort_unstable();
+    gaps
+}
+
 /// Joins the rows that share their position with another row, or with a literal without fields.
 fn join_neighbours(mut hosts: SmallVec<[Pos; 4]>, rows: &mut [Row<'_>]) {
     hosts.sort_unstable();
@@ -282,10 +310,15 @@ fn indirect_places(ev: &Evaluator, v: VId, fields: &[VId]) -> Places {
     let hosts =
         FxHashMap::from_iter(literals.flat_map(|it| embedded(ev, it).map(move |x| (x, it))));
     for field in fields {
+        let mut conjuncts = SmallVec::<[_; 4]>::from_iter(ev.conjuncts(*field));
+        if !hosts.is_empty() {
+            conjuncts.sort_by_cached_key(|conjunct| ev.arrival(v, conjunct));
+        }
+
         for wants_patterns in [false, true] {
             // A pattern that several references bring counts for the first of them.
             let mut patterns: SmallVec<[DId; 4]> = SmallVec::new();
-            for conjunct in ev.conjuncts(*field) {
+            for conjunct in &conjuncts {
                 let Item::Decl(decl) = conjunct.item else {
                     continue;
                 };

@@ -1,11 +1,13 @@
 //! Decides the disjunctions of a vertex. Each alternative is tried on a fresh vertex (rule 8).
 //!
-//! `trials` finds the survivors, `defaults` says which of them are defaults, and `failure` explains
-//! why there are none. `scalars` does without trials where all alternatives are atoms and types.
+//! `trials` finds the survivors, `sequence` and `defaults` say which of them are defaults, and
+//! `failure` explains why there are none. `scalars` does without trials where all alternatives are
+//! atoms and types.
 
 mod defaults;
 mod failure;
 mod scalars;
+mod sequence;
 mod trials;
 
 use rustc_hash::FxHashMap;
@@ -28,6 +30,10 @@ use trials::{Search, Survivor};
 
 /// A vertex with more choices than this compares them by the values that they name.
 const FEW_CHOICES: usize = 4;
+
+/// A choice that is repeated is made this many times. The second and the third time can still
+/// overrule a default that disagrees.
+const MAX_REPETITIONS: u32 = 3;
 
 impl Evaluator {
     pub(super) fn take_choice(&mut self, v: VId, conjunct: Conjunct, alternatives: Alternatives) {
@@ -74,18 +80,27 @@ impl Evaluator {
         self.put_off(v, Job::Alternative, alternative);
     }
 
-    /// A disjunction that many rounds of a loop repeat is one choice, unless it reads what differs
-    /// between them. Among many conjuncts, so is one that is written several times.
+    /// Returns the same key for all late repetitions of a disjunction. A loop repeats one unless it
+    /// reads what differs between the rounds.
     fn choice_key(&mut self, v: VId, conjunct: &Conjunct, alternatives: Alternatives) -> Key {
-        let x = self.program.conjunct_expr(conjunct);
-        if matches!(alternatives, Alternatives::Written(_))
-            && conjunct.info.within == 0
-            && let Some(meaning) = self.meaning_key(x, conjunct.env, Names::ByTarget)
+        let own = self.key_of(conjunct);
+        if conjunct.info.within > 0
+            || matches!(alternatives, Alternatives::Evaluated(_))
+            || self.vertices.work(v).seen.contains(own)
         {
-            let is_one_of_many = self.so_far(v).taken > FEW_CHOICES;
-            return meaning.with(if is_one_of_many { XId::NONE.0 } else { x.0 });
+            return own;
         }
-        self.key_of(conjunct)
+
+        let x = self.program.conjunct_expr(conjunct);
+        let Some(meaning) = self.meaning_key(x, conjunct.env, Names::ByTarget) else {
+            return own;
+        };
+
+        let work = self.vertices.work_mut(v);
+        let is_early = (1..MAX_REPETITIONS).any(|number| work.seen.insert(meaning.with(number)));
+        // A trial may meet the repetitions in another order than its owner.
+        let is_picked = work.picks.iter().any(|(key, _)| *key == own);
+        if is_early || is_picked { own } else { meaning }
     }
 
     /// Returns an alternative, and whether it is marked as a default.
@@ -301,31 +316,38 @@ impl Evaluator {
                 .flat_map(|survivor| &survivor.ways)
                 .flatten()
                 .any(|decision| decision.has_marks);
-            let distinct = self.with_defaults(&survivors);
+            let distinct = self.with_defaults(v, &survivors, &mut search);
             self.join_survivors(v, distinct, has_defaults)
         };
         (value, search.wait)
     }
 
     /// Returns the distinct survivors, and whether each is a default.
-    fn with_defaults(&mut self, survivors: &[Survivor]) -> Vec<(VId, bool)> {
-        let trials = || survivors.iter().map(|survivor| survivor.trial);
-        if let Some(found) = defaults::in_order(survivors) {
-            let distinct = self.merge_equal(trials().zip(found).collect());
-            if distinct
-                .iter()
-                .filter(|(_, is_default)| *is_default)
-                .count()
-                == 1
-            {
-                return distinct;
+    fn with_defaults(
+        &mut self,
+        v: VId,
+        survivors: &[Survivor],
+        search: &mut Search,
+    ) -> Vec<(VId, bool)> {
+        let has_several_choices = !search.first_equal.is_empty();
+        let trials = survivors.iter().map(|survivor| survivor.trial);
+        let mut distinct =
+            self.merge_equal(trials.zip(defaults::find(survivors)).collect(), search);
+
+        if has_several_choices
+            && distinct.len() > 1
+            && let Some(default) = self.default_in_sequence(v, search)
+            && self.view().is_concrete(Val::of(default))
+        {
+            for (trial, is_default) in &mut distinct {
+                *is_default = *trial == default;
             }
         }
-        self.merge_equal(trials().zip(defaults::find(survivors)).collect())
+        distinct
     }
 
     /// Keeps the first of equal trials, which is a default if any of them is.
-    fn merge_equal(&mut self, trials: Vec<(VId, bool)>) -> Vec<(VId, bool)> {
+    fn merge_equal(&mut self, trials: Vec<(VId, bool)>, search: &mut Search) -> Vec<(VId, bool)> {
         if trials.len() == 1 {
             return trials;
         }
@@ -338,6 +360,8 @@ impl Evaluator {
                 self.same_value(other, trial)
                     && !self.unknown_values().may_differ_later(other, trial)
             });
+            let first = twin.map_or(trial, |index| distinct[index].0);
+            search.first_equal.insert(trial, first);
             if let Some(index) = twin {
                 distinct[index].1 |= is_default;
             } else {

@@ -38,6 +38,8 @@ enum Fork {
 }
 
 impl Fork {
+    const LAST: Self = Self::Backwards(Reverse(i64::MIN));
+
     fn at(x: XId) -> Self {
         Self::Forwards(x.0.into())
     }
@@ -72,10 +74,30 @@ struct Delay {
     /// The number of steps that have to run one after another. Those before a reversal count
     /// downwards.
     steps: i32,
-    /// True for the first of several references, if its target is a later reference.
-    is_postponed: bool,
     /// True for a pattern that has to wait for the first declaration of its field.
     follows_field: bool,
+}
+
+/// The first reference of a struct that is made of nothing but references. It is followed only when
+/// one of the others has reached a literal.
+struct Postponed {
+    reference: XId,
+    /// The rank just before all that stands in that literal.
+    until: Rank,
+}
+
+impl Postponed {
+    /// Returns the rank of a declaration that the reference brings.
+    fn moved(&self, mut rank: Rank) -> Rank {
+        if let Some((own, until)) = rank.delays.first_mut().zip(self.until.delays.get(1))
+            && !own.is_reversed
+            && !until.is_reversed
+        {
+            own.steps += until.steps - 1;
+            rank.way.splice(..0, self.until.way.iter().copied());
+        }
+        rank
+    }
 }
 
 /// The most copies of copies that are looked into.
@@ -101,6 +123,12 @@ impl Evaluator {
         }
     }
 
+    /// Returns a key that sorts the declarations of one field of `v` as `cue` meets them.
+    pub(crate) fn arrival(&self, v: VId, declaration: &Conjunct) -> impl Ord + use<> {
+        let x = self.program.conjunct_expr(declaration);
+        self.rank(v, declaration.info.place, x, 0)
+    }
+
     pub(super) fn sort_fields(&mut self, v: VId) {
         let vertex = &self.vertices[v];
         if vertex.kind == Kind::LIST || vertex.body().is_none_or(|body| body.is_sorted) {
@@ -116,13 +144,13 @@ impl Evaluator {
             .filter(|conjunct| self.frames[conjunct.info.place].turn != Turn::Pattern);
         let first = declared
             .filter_map(|conjunct| {
-                self.rank(conjunct.info.place, XId::NONE, MAX_DEPTH)
+                self.rank(v, conjunct.info.place, XId::NONE, MAX_DEPTH)
                     .delays
                     .get(1)
                     .copied()
             })
             .min();
-        let leading = self.leading_reference(v);
+        let postponed = self.postponed_reference(v);
         fields.sort_by_cached_key(|field| {
             let declarations = self
                 .conjuncts(*field)
@@ -136,7 +164,13 @@ impl Evaluator {
                     .copied(),
             );
             all.filter(|(place, _)| self.frames[*place].turn != Turn::Pattern)
-                .map(|(place, x)| self.rank_of_label(place, x, first.unwrap_or_default(), leading))
+                .map(|(place, x)| {
+                    let rank = self.rank_of_label(v, place, x, first.unwrap_or_default());
+                    match &postponed {
+                        Some(it) if self.comes_through(place, it.reference) => it.moved(rank),
+                        _ => rank,
+                    }
+                })
                 .min()
         });
         self.vertices[v].arcs = fields;
@@ -169,6 +203,59 @@ impl Evaluator {
         found
     }
 
+    fn postponed_reference(&self, v: VId) -> Option<Postponed> {
+        let reference = self.leading_reference(v)?;
+        let literals = self.vertices[v].literals().iter();
+        let others = literals.filter(|it| !self.comes_through(it.info.place, reference));
+        let ranks = others.map(|it| {
+            let before = XId(self.first_part(it.x).0.saturating_sub(1));
+            self.rank(v, it.info.place, before, 0)
+        });
+
+        let mut until = ranks.min()?;
+        until.way.push(Fork::LAST);
+        Some(Postponed { reference, until })
+    }
+
+    fn comes_through(&self, place: PlaceId, reference: XId) -> bool {
+        let mut turns = self.frames.turns(place);
+        turns.any(|it| matches!(it.turn, Turn::Copy(..)) && it.at == reference)
+    }
+
+    /// Returns the expression with which the text of a literal begins.
+    fn first_part(&self, literal: XId) -> XId {
+        let inner = |x: &XId| match self.program.expr(*x) {
+            Expr::Binary(_, left, _) => Some(left),
+            Expr::Struct(literal) => {
+                let decls = self.program.struct_decls(literal).iter();
+                decls.map(|d| self.last_expr(*d)).find(|x| x.is_some())
+            }
+            _ => None,
+        };
+        std::iter::successors(Some(literal), inner)
+            .last()
+            .unwrap_or(literal)
+    }
+
+    fn last_expr(&self, d: DId) -> XId {
+        match self.program.decl(d) {
+            Decl::Comprehension(c) => self.program.comprehension(c).body,
+            _ => self.program.decl_value(d),
+        }
+    }
+
+    /// Returns the position up to which the text is evaluated when a reference is followed. That
+    /// is the first declaration of its field.
+    fn evaluated_until(&self, v: VId, reference: &Place) -> XId {
+        let first = self
+            .conjuncts(v)
+            .first()
+            .filter(|it| it.info.place == reference.up);
+        first.map_or(reference.at, |it| {
+            self.program.conjunct_expr(it).min(reference.at)
+        })
+    }
+
     /// Returns the first reference of a struct that is made of nothing but references.
     fn leading_reference(&self, v: VId) -> Option<XId> {
         let mut left = Vec::from_iter(
@@ -188,7 +275,7 @@ impl Evaluator {
     }
 
     /// `first` is the delay of the first declaration of the struct itself.
-    fn rank_of_label(&self, place: PlaceId, x: XId, first: Delay, leading: Option<XId>) -> Rank {
+    fn rank_of_label(&self, v: VId, place: PlaceId, x: XId, first: Delay) -> Rank {
         let mut announcement = None;
         let mut levels = 0;
         let mut inner = XId::NONE;
@@ -210,19 +297,11 @@ impl Evaluator {
         match announcement {
             Some((clause, levels)) => Rank {
                 announced: Reverse(levels),
-                ..self.rank(clause, x, 0)
+                ..self.rank(v, clause, x, 0)
             },
             None => {
-                let mut rank = self.rank(place, x, 0);
+                let mut rank = self.rank(v, place, x, 0);
                 rank.delays.remove(0);
-                if let Some(own) = rank.delays.first_mut().filter(|own| own.steps > 1) {
-                    own.is_postponed = self.frames.turns(place).any(|it| match it.turn {
-                        Turn::Copy(_, copied) if Some(it.at) == leading => {
-                            copied > it.at && self.program.is_reference(copied)
-                        }
-                        _ => false,
-                    });
-                }
                 let mut above = self
                     .frames
                     .turns(place)
@@ -244,13 +323,9 @@ impl Evaluator {
         let Expr::Struct(literal) = self.program.expr(outer) else {
             return false;
         };
-        let last_expr = |d: &DId| match self.program.decl(*d) {
-            Decl::Comprehension(c) => self.program.comprehension(c).body,
-            _ => self.program.decl_value(*d),
-        };
         let decls = self.program.struct_decls(literal);
-        let holder = decls.get(decls.partition_point(|d| last_expr(d) < inner));
-        holder.is_none_or(|d| matches!(self.program.expr(last_expr(d)), Expr::Struct(_)))
+        let holder = decls.get(decls.partition_point(|d| self.last_expr(*d) < inner));
+        holder.is_none_or(|d| matches!(self.program.expr(self.last_expr(*d)), Expr::Struct(_)))
     }
 
     /// Returns true if a reference is all that its literal says about a field.
@@ -270,12 +345,14 @@ impl Evaluator {
         own.is_some_and(|(own, _)| fields.filter(|(label, _)| *label == own).count() == 1)
     }
 
-    fn rank(&self, place: PlaceId, x: XId, depth: u32) -> Rank {
+    fn rank(&self, v: VId, place: PlaceId, x: XId, depth: u32) -> Rank {
         let mut rank = Rank::default();
         let mut delay = Delay::default();
         let turns: SmallVec<[&Place; 16]> = self.frames.turns(place).collect();
         let mut has_read_own = false;
         let mut is_in_earlier_struct = false;
+        let mut evaluated_until = None;
+        let mut is_evaluated = false;
         for place in turns.into_iter().rev() {
             match place.turn {
                 // Only the first such read in a struct counts, and that of a clause changes
@@ -296,6 +373,8 @@ impl Evaluator {
                     delay.steps += i32::from(place.turn != Turn::Field);
                     rank.delays.push(std::mem::take(&mut delay));
                     has_read_own = false;
+                    evaluated_until = None;
+                    is_evaluated = false;
                 }
                 Turn::Alternative(number) => delay.alternatives = number,
                 Turn::Round(number) => {
@@ -307,15 +386,19 @@ impl Evaluator {
                     // A reference to an earlier reference goes straight to the end of the chain.
                     // So does a field of an earlier struct, which has followed that reference
                     // before.
+                    let until =
+                        *evaluated_until.get_or_insert_with(|| self.evaluated_until(v, place));
+                    is_evaluated =
+                        self.program.is_reference(copied) && (is_evaluated || copied < until);
                     let is_followed =
-                        || copied < place.at || is_in_earlier_struct && self.stands_alone(place);
+                        || is_evaluated || is_in_earlier_struct && self.stands_alone(place);
                     if !(self.program.is_reference(copied) && is_followed()) {
                         delay.steps += 1;
                     }
                     is_in_earlier_struct |= copied < place.at;
                     rank.way.push(Fork::at(place.at));
                     if depth < MAX_DEPTH {
-                        let source = self.rank(source, copied, depth + 1);
+                        let source = self.rank(v, source, copied, depth + 1);
                         rank.way
                             .extend(source.delays.iter().flat_map(|delay| delay.forks()));
                         rank.way.extend(source.way);

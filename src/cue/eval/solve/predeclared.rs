@@ -253,7 +253,16 @@ impl Evaluator {
                     let cause = self.errf("struct argument must be concrete", args![]);
                     return Err(self.wrap(cause, "error in call to {}", args![id]));
                 }
-                Ok(value) => self.check_argument(id, 0, x, value)?,
+                Ok(value) => {
+                    self.check_argument(id, 0, x, value)?;
+
+                    // As in `cue`, a disjunction that has a default stays open.
+                    let owner = self.vertices[value.vertex().unwrap_or_default()].owner;
+                    if matches!(self.vertices[owner].base.data, Data::Disj(_)) {
+                        self.take_value(v, argument, Val::of(owner));
+                        return Ok(());
+                    }
+                }
                 // The copy may know more than the argument alone.
                 Err(_) => self.over_limit().into_result()?,
             }

@@ -101,8 +101,18 @@ impl Evaluator {
             .trail(reference.info.trail)
             .find(|visit| visit.target == target);
         self.is_fed(v, target)
+            || self.is_checked_value(v, target)
             || self.vertices[v].role == Role::Field
                 && last.is_some_and(|last| self.is_fed(last.copy, target))
+    }
+
+    /// Returns true if a schema gives the value that it checks to one of its own fields.
+    fn is_checked_value(&self, v: VId, target: Key) -> bool {
+        let checked = self.stack.validators.last().map(|(_, checked)| *checked);
+        checked.is_some_and(|checked| {
+            self.vertices[checked].key == target
+                && self.vertices[self.vertices[v].parent].key == target
+        })
     }
 
     /// Returns true if a vertex has a value that came neither from the target nor from a

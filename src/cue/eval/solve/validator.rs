@@ -107,7 +107,12 @@ impl Evaluator {
         let key = data.with(call.0);
         let mut running = self.stack.validators.iter();
         if running.any(|(other, outer)| *other == key && self.is_below_path(v, *outer)) {
-            return Err(self.structural_cycle(v));
+            // In `c: matchN(1, [{a: c}]) & {}`, `a` is the very value that is being checked.
+            let is_reference = |it| self.program.is_reference(self.program.conjunct_expr(it));
+            return match self.conjuncts(v) {
+                [only] if is_reference(only) => Ok(Val::bare(Data::Bool(true))),
+                _ => Err(self.structural_cycle(v)),
+            };
         }
 
         self.stack.validators.push((key, v));

@@ -1,7 +1,7 @@
 //! Works out the defaults from the survivors (rule 9). A choice whose marked alternatives have all
 //! failed counts as unmarked.
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use super::trials::Survivor;
@@ -17,9 +17,6 @@ pub(super) struct Decision {
     pub(super) is_marked: bool,
     /// True if any alternative of the choice is marked.
     pub(super) has_marks: bool,
-    /// For a choice inside an alternative: true if the choices before it have left it a default,
-    /// and another value beside that.
-    pub(super) had_default: bool,
 }
 
 impl Decision {
@@ -43,52 +40,14 @@ fn covers(way: &[Decision], other: &[Decision]) -> bool {
     })
 }
 
-/// Returns true if `way` is a default wherever `other` is.
-fn is_as_good(way: &[Decision], other: &[Decision]) -> bool {
-    let mut missed = way.iter().filter(|it| it.had_default && !it.is_marked);
-    covers(way, other) && missed.all(|it| other.contains(it))
-}
-
 /// Adds more ways to the same survivor. A way adds nothing if another covers it.
 pub(super) fn add_ways(ways: &mut SmallVec<[Way; 1]>, more: SmallVec<[Way; 1]>) {
     for way in more {
-        if !ways.iter().any(|known| is_as_good(known, &way)) {
-            ways.retain(|known| !is_as_good(&way, known));
+        if !ways.iter().any(|known| covers(known, &way)) {
+            ways.retain(|known| !covers(&way, known));
             ways.push(way);
         }
     }
-}
-
-/// Like [`find`], but as in `cue` a choice inside an alternative sees only the choices before it.
-/// Returns `None` if there is no such choice.
-pub(super) fn in_order(survivors: &[Survivor]) -> Option<Vec<bool>> {
-    let is_inner = |decision: &Decision| decision.around != Key::NONE && decision.has_marks;
-    if !all_ways(survivors).flatten().any(is_inner) {
-        return None;
-    }
-
-    let taken = |way: &Way| {
-        let outermost = way.iter().filter(|it| it.around == Key::NONE);
-        let defaults = outermost.filter(|it| verdict(way, it) == Some(true));
-        Vec::from_iter(defaults.map(|it| it.choice))
-    };
-    let live = FxHashSet::from_iter(all_ways(survivors).flat_map(taken));
-    Some(select(survivors, |way| {
-        !live.is_empty() && taken(way).len() == live.len()
-    }))
-}
-
-/// Says whether a decision takes a default, with all the decisions inside it. `None` says that
-/// there was none to take.
-fn verdict(way: &Way, decision: &Decision) -> Option<bool> {
-    let has_default = decision.had_default || decision.has_marks && decision.around == Key::NONE;
-    let own = has_default.then_some(decision.is_marked);
-
-    let inside = way
-        .iter()
-        .filter(|it| it.around == decision.choice.with(decision.index));
-    let inner = inside.filter_map(|it| crate::syntax::deeper(|| verdict(way, it)));
-    inner.chain(own).reduce(|one, other| one && other)
 }
 
 /// Returns for each survivor whether it is a default.

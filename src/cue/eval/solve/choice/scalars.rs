@@ -22,6 +22,10 @@ struct Candidate {
 
 type Candidates = SmallVec<[Candidate; 4]>;
 
+/// With more choices than this, defaults that disagree are an error at once. Their trials would
+/// take quadratic time.
+const MAX_DISAGREEING: usize = 32;
+
 impl Evaluator {
     /// Returns the value of a vertex without fields, or `None` if it takes trials.
     pub(super) fn choose_scalar(&mut self, v: VId, wait: Wait) -> Option<Val> {
@@ -93,6 +97,15 @@ impl Evaluator {
             .iter()
             .map(|candidate| (candidate.value, live != 0 && candidate.marks == live))
             .collect();
+        // Where two defaults disagree, the order of the choices may let a third decide.
+        let default_count = survivors
+            .iter()
+            .filter(|(_, is_default)| *is_default)
+            .count();
+        if live != 0 && default_count != 1 && (3..=MAX_DISAGREEING).contains(&count) {
+            return None;
+        }
+
         let value = self.disjunction_of(&mut survivors, has_defaults);
         self.remember_lone_choice(v, value);
         Some(value)

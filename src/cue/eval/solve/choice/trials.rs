@@ -1,6 +1,8 @@
 //! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its
 //! owner and the picks so far. Nothing is undone.
 
+use std::cmp::Reverse;
+
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
@@ -9,10 +11,10 @@ use super::defaults::{self, Decision, Way};
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
 use crate::eval::model::key::Key;
-use crate::eval::model::kind::{ArcType, Code};
+use crate::eval::model::kind::{ArcType, Code, Kind};
 use crate::eval::model::program::Expr;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Conjunct, VId};
+use crate::eval::model::vertex::{Conjunct, Literal, VId};
 use crate::eval::model::work::{Choice, State, Wait};
 use crate::eval::solve::limit;
 use crate::eval::solve::meaning::Names;
@@ -40,15 +42,20 @@ pub(super) struct Dropped {
 pub(super) struct Search {
     pub(super) wait: Wait,
     pub(super) dropped: Vec<Dropped>,
-    /// The survivors below each state that a trial has reached.
-    reached: FxHashMap<Key, Vec<Survivor>>,
+    /// For each trial that has not failed, the first with the same value.
+    pub(super) first_equal: FxHashMap<VId, VId>,
+    /// The trials for which all further picks have failed.
+    pub(super) dead_ends: Vec<VId>,
+    /// The first trial that has reached each state, and the survivors below it.
+    reached: FxHashMap<Key, (VId, Vec<Survivor>)>,
 }
 
 impl Evaluator {
+    /// Returns the choice that is made next: the first in the innermost alternative.
     pub(super) fn first_open_choice(&self, v: VId) -> Option<Choice> {
         let choices = &self.vertices.work(v).choices;
         let open = choices.iter().filter(|choice| choice.picked.is_none());
-        open.min_by_key(|choice| choice.conjunct.info.within == 0)
+        open.min_by_key(|choice| Reverse(choice.conjunct.info.within))
             .copied()
     }
 
@@ -59,16 +66,7 @@ impl Evaluator {
             return found;
         };
         let around = self.enclosing_alternative(from, &choice);
-        let mut has_marks = self.has_marks(&choice);
-        let mut had_default = false;
-        if has_marks && around != Key::NONE {
-            let left = self.alternatives_left(from, &choice);
-            let are_equal = left.iter().all(|(state, _)| *state == left[0].0);
-            had_default = !are_equal && left.iter().any(|(_, is_marked)| *is_marked);
-
-            // `(3 | *3)` is just `3`, which is no default of the choice around it.
-            has_marks = !are_equal || left.len() < 2 || !self.so_far(from).atom.is_unset();
-        }
+        let has_marks = self.has_marks(&choice);
 
         for index in 0..self.alternative_count(&choice) {
             let (alternative, is_marked) = self.alternative(&choice, index);
@@ -85,9 +83,8 @@ impl Evaluator {
                 around,
                 choice: choice.key,
                 index: index as u32,
-                is_marked: is_marked && has_marks,
+                is_marked,
                 has_marks,
-                had_default,
             };
             let earlier = found.len();
             for mut survivor in self.deeper(from, |ev| ev.go_on(from, index, search)) {
@@ -105,25 +102,7 @@ impl Evaluator {
         found
     }
 
-    /// Returns the state and the mark of each alternative that fits the picks so far.
-    fn alternatives_left(&mut self, from: VId, choice: &Choice) -> Vec<(Key, bool)> {
-        let mut left = Vec::new();
-        for index in 0..self.alternative_count(choice) {
-            let (alternative, is_marked) = self.alternative(choice, index);
-            if self.is_over() || self.cannot_fit(from, alternative) {
-                continue;
-            }
-
-            let trial = self.trial(from, index);
-            self.deeper(from, |ev| ev.settle(trial, Question::All));
-            if !self.early_error(trial).is_some() {
-                left.push((self.state_key(trial), is_marked));
-            }
-        }
-        left
-    }
-
-    fn enclosing_alternative(&self, v: VId, choice: &Choice) -> Key {
+    pub(super) fn enclosing_alternative(&self, v: VId, choice: &Choice) -> Key {
         let Some(index) = usize::from(choice.conjunct.info.within).checked_sub(1) else {
             return Key::NONE;
         };
@@ -204,12 +183,43 @@ impl Evaluator {
         }
 
         let state = self.state_key(trial);
-        if let Some(known) = search.reached.get(&state) {
-            return known.clone();
+        if let Some((first, survivors)) = search.reached.get(&state) {
+            search.first_equal.insert(trial, *first);
+            return survivors.clone();
         }
+
         let survivors = self.survivors(trial, search);
-        search.reached.insert(state, survivors.clone());
+        search.first_equal.insert(trial, trial);
+        if survivors.is_empty() {
+            search.dead_ends.push(trial);
+        }
+        search.reached.insert(state, (trial, survivors.clone()));
         survivors
+    }
+
+    /// Like [`Self::early_error`], but also looks into the fields that are made of literals alone.
+    pub(super) fn has_deep_conflict(&mut self, v: VId) -> bool {
+        if self.early_error(v).is_some() {
+            return true;
+        }
+
+        self.vertices[v].arcs.clone().into_iter().any(|field| {
+            let is_literal = |it: &Conjunct| match self.program.expr(self.program.conjunct_expr(it))
+            {
+                Expr::Struct(literal) => !self.program.struct_lit(literal).embeds,
+                other => matches!(other, Expr::List(_)),
+            };
+            let conjuncts = self.conjuncts(field);
+            if self.arc_type(field) == ArcType::Optional
+                || conjuncts.len() < 2
+                || !conjuncts.iter().all(is_literal)
+            {
+                return false;
+            }
+
+            self.settle(field, Question::All);
+            self.deeper(field, |ev| ev.has_deep_conflict(field))
+        })
     }
 
     fn has_unwanted_field(&mut self, trial: VId) -> bool {
@@ -278,6 +288,44 @@ impl Evaluator {
     /// Returns a key that two unfinished trials share if all further picks give both the same
     /// value.
     fn state_key(&mut self, trial: VId) -> Key {
+        let mut literals = self.vertices[trial].literals().to_vec();
+        if !self.so_far(trial).is_closed_list || !self.vertices[trial].arcs.is_empty() {
+            return self.key_with_literals(trial, literals);
+        }
+
+        // The constraints on elements mean nothing to a list that can't have any. `likeness` only
+        // needs to know that there are some.
+        literals.retain(|it| !self.is_empty_brackets(it));
+        self.key_with_literals(trial, Vec::new())
+            .with(literals.is_empty())
+    }
+
+    /// Returns a key that trials share if `cue` keeps only the first of them. It does not tell
+    /// `[] & [...int]` from `[...int]`, and after the last choice it tells no empty lists apart.
+    pub(super) fn likeness(&mut self, trial: VId) -> Key {
+        let vertex = &self.vertices[self.vertices.shared(trial)];
+        if vertex.kind != Kind::LIST || !vertex.arcs.is_empty() || vertex.may_change() {
+            return Key::NONE.with(trial.0);
+        }
+        if self.so_far(trial).open_choices == 0 {
+            return if self.node(trial).is_list() {
+                Key::NONE
+            } else {
+                Key::NONE.with(trial.0)
+            };
+        }
+
+        let mut literals = vertex.literals().to_vec();
+        literals.retain(|it| !self.is_empty_brackets(it));
+        self.key_with_literals(trial, literals)
+    }
+
+    fn is_empty_brackets(&self, literal: &Literal) -> bool {
+        matches!(self.program.expr(literal.x), Expr::List(elements) if elements.range().is_empty())
+    }
+
+    /// Returns a key for the state of a trial, as if it had just these literals.
+    fn key_with_literals(&mut self, trial: VId, literals: Vec<Literal>) -> Key {
         let atom = self.so_far(trial).atom;
         let value = if atom.is_unset() {
             self.constraint(trial)
@@ -304,14 +352,9 @@ impl Evaluator {
         {
             parts.push(self.key_of(&step.conjunct));
         }
-        // The constraints on elements mean nothing to a list that can't have any.
-        let is_empty_list = work.so_far.is_closed_list && self.vertices[trial].arcs.is_empty();
-        let literals = if is_empty_list {
-            Vec::new()
-        } else {
-            self.vertices[trial].literals().to_vec()
-        };
-        let names = if work.choices.len() > FEW_CHOICES {
+        // All trials of a vertex count names in the same way, unless their own choices are many.
+        let shared = self.vertices.work(self.vertices[trial].owner).choices.len();
+        let names = if shared > FEW_CHOICES || work.choices.len() > shared + FEW_CHOICES {
             Names::ByValue
         } else {
             Names::ByTarget
