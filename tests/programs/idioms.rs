@@ -197,7 +197,7 @@ pub fn defaults(seed: u64) -> String {
     let values = dice.pick(&ALTERNATIVES);
 
     let mut text = format!("_a: {}\n", disjunction(dice, values, false));
-    for _ in 0..=dice.below(2) {
+    for _ in 0..=dice.below(4) {
         let form = dice.pick(&["result: D", "result: D", "for _ in [1, 2, 3] {result: D}"]);
         text += &form.replace('D', &disjunction(dice, values, true));
         text.push('\n');

@@ -84,7 +84,9 @@ impl Decimal {
 
     /// Returns the rounded sum.
     pub fn add(&self, other: &Self) -> Result<Self> {
-        self.sum(other)?.rounded(PRECISION)
+        self.sum(other)?
+            .with_last_digit_in_range()?
+            .rounded(PRECISION)
     }
 
     /// Returns the rounded difference.
@@ -94,7 +96,16 @@ impl Decimal {
 
     /// Returns the rounded product.
     pub fn mul(&self, other: &Self) -> Result<Self> {
-        self.product(other)?.rounded(PRECISION)
+        check_range(self.exponent.into())?;
+        self.product(other)?
+            .with_last_digit_in_range()?
+            .rounded(PRECISION)
+    }
+
+    /// A literal may have digits below the limit, but a sum or a product may not.
+    fn with_last_digit_in_range(self) -> Result<Self> {
+        check_range(self.exponent.into())?;
+        Ok(self)
     }
 
     /// Returns the rounded quotient, which has all 34 digits unless it is zero.

@@ -194,6 +194,8 @@ impl Decimal {
             zero.exponent /= 3;
             return Ok(zero);
         }
+        super::arith::check_range(self.exponent.into())?;
+
         let x = self.abs();
         // To [1, 1000) by powers of a thousand.
         let shift = (x.digits() + i64::from(x.exponent) - 1).div_euclid(3);

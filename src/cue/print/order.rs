@@ -110,6 +110,7 @@ impl Orders {
 
     fn find_mentions(&mut self, ev: &Evaluator, fields: &[VId]) {
         self.mentions.clear();
+        let mut frames = None;
         for (field, v) in fields.iter().enumerate() {
             for conjunct in ev.conjuncts(*v) {
                 if let Item::Decl(decl) = conjunct.item
@@ -121,9 +122,17 @@ impl Orders {
                         .loop_above(conjunct)
                         .unwrap_or(ev.program.decl_struct(decl));
                     let reference = ev.view().first_reference(conjunct);
+                    // A label with an alias has a frame of its own, beside that of its literal.
+                    let mut round = conjunct.env;
+                    if matches!(ev.program.decl(decl), Decl::Dynamic { named: true, .. }) {
+                        let frames = frames.get_or_insert_with(|| ev.view().frames_beside(*v));
+                        let key = (ev.program.decl_struct(decl), ev.view().frame(round).up);
+                        round = frames.get(&key).copied().unwrap_or(round);
+                    }
+
                     self.mentions.push(Mention {
                         literal,
-                        round: conjunct.env,
+                        round,
                         clauses: ev.view().clauses_around(conjunct),
                         decl,
                         field,

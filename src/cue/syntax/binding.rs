@@ -55,6 +55,29 @@ pub fn import_name(tree: &Tree, names: &Names, spec: SpecId) -> Option<String> {
     Some(name.to_owned())
 }
 
+/// Returns the name of a `let`, or the alias of a field or a pattern.
+fn alias_of(tree: &Tree, id: DeclId) -> Option<Name> {
+    match tree.decl(id) {
+        Decl::Let { name, .. } => Some(name.name),
+        Decl::Field(field) => match tree.expr(field.label) {
+            Expr::Alias(alias) => Some(alias.name),
+            _ => Some(tree.extra(&field).alias?.field.name),
+        },
+        _ => None,
+    }
+}
+
+fn is_pattern(tree: &Tree, id: DeclId) -> bool {
+    let Decl::Field(field) = tree.decl(id) else {
+        return false;
+    };
+    let label = match tree.expr(field.label) {
+        Expr::Alias(alias) => alias.expr,
+        _ => field.label,
+    };
+    matches!(tree.expr(label), Expr::List { .. })
+}
+
 /// A name that a scope declares. `outer` is the entry that it shadows.
 struct Entry {
     kind: Declared,
@@ -103,6 +126,8 @@ struct Binder<'a> {
     in_let: Option<DeclId>,
     /// The innermost struct around it.
     in_struct: Option<ExprId>,
+    /// For each name, the structs around it in which a member declares that name.
+    alias_owners: FxHashMap<Name, Vec<Option<ExprId>>>,
     /// The targets so far, if they are wanted.
     resolution: Option<Resolution>,
 }
@@ -127,6 +152,7 @@ impl<'a> Binder<'a> {
             frames: 0,
             in_let: None,
             in_struct: None,
+            alias_owners: FxHashMap::default(),
             resolution,
         };
         binder.scope(|binder| {
@@ -255,15 +281,26 @@ impl<'a> Binder<'a> {
         let kind = entry.kind;
 
         if let Some(resolution) = &mut self.resolution {
-            if kind.alias().is_some() && !self.names.is_blank(name) {
-                resolution.used_aliases.insert((entry.owner, name));
-            }
+            let owner = match kind {
+                _ if self.names.is_blank(name) => None,
+                Declared::Field | Declared::Import(_) | Declared::LabelAlias(_) => None,
+                // As in `cue`, the alias of a pattern counts for the innermost one of that name.
+                Declared::FieldAlias(id) if is_pattern(self.tree, id) => self
+                    .alias_owners
+                    .get(&name)
+                    .and_then(|owners| owners.last()),
+                _ => Some(&entry.owner),
+            };
+            resolution
+                .used_aliases
+                .extend(owner.map(|owner| (*owner, name)));
             let target = (head != 0).then_some(kind);
             resolution.references.insert(
                 id,
                 Reference {
                     target,
                     frames: self.frames - entry.frames,
+                    depth: self.frames,
                 },
             );
         }
@@ -314,8 +351,21 @@ impl<'a> Binder<'a> {
                 _ => {}
             }
         }
+        let aliases = tree
+            .decl_list(decls)
+            .iter()
+            .filter_map(|id| alias_of(tree, *id));
+        for name in aliases.clone() {
+            self.alias_owners
+                .entry(name)
+                .or_default()
+                .push(self.in_struct);
+        }
         for id in tree.decl_list(decls) {
             self.member(*id);
+        }
+        for name in aliases {
+            self.alias_owners.entry(name).or_default().pop();
         }
 
         // A computed label with an alias may name only the aliases of earlier ones.

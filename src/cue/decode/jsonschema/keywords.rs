@@ -75,6 +75,13 @@ impl<'a> Keywords<'a> {
         self.entries.iter().find(|it| it.0 == name).map(|it| it.1)
     }
 
+    /// Returns true if the schema has `first`, and has no `second` before it.
+    pub(super) fn precedes(&self, first: &str, second: &str) -> bool {
+        self.among(&[first, second])
+            .next()
+            .is_some_and(|it| it.0 == first)
+    }
+
     pub(super) fn is_true(&self, name: &str) -> bool {
         self.get(name).and_then(Value::flag) == Some(true)
     }

@@ -30,9 +30,11 @@ impl<'a> Decoder<'a> {
             .chain(&DEPENDENCIES)
             .find_map(|name| keywords.get(name))?;
 
-        let mut members = self.dependencies(keywords);
-        members.extend(self.fields(keywords).into_iter().map(Member::Field));
-        let names = Vec::from_iter(members.iter().filter_map(Member::name).map(quote_meta));
+        let (properties, required) = self.fields(keywords);
+        let mut members = self.dependencies(keywords, properties);
+        let named = members.iter().chain(&required).filter_map(Member::name);
+        let names = Vec::from_iter(named.map(quote_meta));
+        let before_patterns = members.len();
 
         let mut taken = Vec::new();
         for (text, value) in keywords
@@ -49,6 +51,12 @@ impl<'a> Decoder<'a> {
                 taken.push(text.clone());
             }
         }
+        let at = if keywords.precedes("required", "patternProperties") {
+            before_patterns
+        } else {
+            members.len()
+        };
+        members.splice(at..at, required);
         taken.extend((!members.is_empty()).then(|| format!("^({})$", names.join("|"))));
 
         let allows_others = keywords
@@ -77,8 +85,8 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// Returns the properties, and then the required names that are not among them.
-    fn fields(&mut self, keywords: &Keywords<'a>) -> Vec<MadeField> {
+    /// Returns the properties, and the required names that are not among them.
+    fn fields(&mut self, keywords: &Keywords<'a>) -> (Vec<Member>, Vec<Member>) {
         let mut fields = Vec::new();
         let mut indexes = BTreeMap::new();
         for (name, value) in keywords
@@ -96,6 +104,7 @@ impl<'a> Decoder<'a> {
             });
         }
 
+        let mut required = Vec::new();
         let mut seen = BTreeSet::new();
         for item in keywords
             .get("required")
@@ -108,10 +117,10 @@ impl<'a> Decoder<'a> {
                     self.error(item.pos, format!("{name:?} is required twice"))
                 }
                 Some(index) => fields[*index].constraint = Constraint::Required,
-                None => fields.push(MadeField::required(name, Made::top())),
+                None => required.push(Member::Field(MadeField::required(name, Made::top()))),
             }
         }
-        fields
+        (fields.into_iter().map(Member::Field).collect(), required)
     }
 
     fn property_name(&mut self, value: &'a Value) -> &'a str {
@@ -121,15 +130,22 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// Returns an optional field and a condition on it for each dependency.
-    fn dependencies(&mut self, keywords: &Keywords<'a>) -> Vec<Member> {
+    /// Returns an optional field and a condition on it for each dependency, with the properties in
+    /// their place.
+    fn dependencies(
+        &mut self,
+        keywords: &Keywords<'a>,
+        mut properties: Vec<Member>,
+    ) -> Vec<Member> {
         let mut members = Vec::new();
         let mut aliases = (0..).map(|number| format!("_t{number}"));
 
-        for (keyword, all) in DEPENDENCIES
-            .iter()
-            .filter_map(|it| Some((*it, keywords.get(it)?)))
-        {
+        let first = keywords.among(&["dependentRequired", "dependentSchemas"]);
+        for (keyword, all) in first.chain(keywords.among(&["dependencies", "properties"])) {
+            if keyword == "properties" {
+                members.append(&mut properties);
+                continue;
+            }
             for (name, value) in all.fields() {
                 let body = match (value.items(), keyword) {
                     (Some(names), "dependentRequired" | "dependencies") => {
@@ -142,9 +158,10 @@ impl<'a> Decoder<'a> {
                         self.error(value.pos, "want a list of names");
                         continue;
                     }
-                    _ => vec![Member::Embed(
-                        self.entry(keywords, [keyword, name], value, ANY).expr,
-                    )],
+                    _ => self
+                        .entry(keywords, [keyword, name], value, ANY)
+                        .expr
+                        .into_members(),
                 };
 
                 let needs_alias = !is_identifier(name);

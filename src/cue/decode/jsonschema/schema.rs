@@ -137,7 +137,7 @@ impl<'a> Decoder<'a> {
             allowed: kinds & declared,
             passing: ANY,
         };
-        self.add_values(keywords, &mut all);
+        add_values(keywords, kinds, &mut all);
         self.add_applicators(keywords, &mut all);
         let by_kind = self.constraints_by_kind(keywords);
         self.bases.truncate(outer_bases);
@@ -154,7 +154,9 @@ impl<'a> Decoder<'a> {
         if keywords.get("nullable").is_some() && kinds != 0 {
             expr = Made::chain(Op::Or, vec![Made::null(), expr]);
         }
-        if let Some(url) = url {
+        if let Some(url) = url
+            && kinds != 0
+        {
             let attribute = Member::Attribute(format!("@jsonschema(id={url:?})"));
             expr = Made::new(
                 expr.pos,
@@ -184,50 +186,50 @@ impl<'a> Decoder<'a> {
         kinds
     }
 
-    fn add_values(&mut self, keywords: &Keywords<'a>, all: &mut Conjunction) {
-        for (keyword, value) in keywords.among(&["const", "enum"]) {
-            let listed = value.items().filter(|_| keyword == "enum");
-            let mut values = Vec::from_iter(listed.unwrap_or(std::slice::from_ref(value)));
-            values.retain(|it| it.kind() & all.allowed != 0);
-
-            let kinds = values.iter().fold(0, |kinds, it| kinds | it.kind());
-            all.add(
-                Made::chain(Op::Or, values.into_iter().map(Made::exactly).collect()),
-                value.pos,
-                kinds,
-            );
+    /// Converts the schemas of `allOf`, `anyOf` or `oneOf`.
+    fn branches(
+        &mut self,
+        keywords: &Keywords<'a>,
+        keyword: &str,
+        list: &'a Value,
+        allowed: &mut Kinds,
+    ) -> Vec<Schema> {
+        let mut branches = Vec::new();
+        for (index, item) in list.items().into_iter().flatten().enumerate() {
+            let branch = self.entry(keywords, [keyword, &index.to_string()], item, *allowed);
+            if keyword == "allOf" {
+                *allowed &= branch.kinds;
+            }
+            branches.push(branch);
         }
+
+        if branches.is_empty() {
+            self.error(list.pos, format!("{keyword} needs at least one schema"));
+        }
+        branches
     }
 
     fn add_applicators(&mut self, keywords: &Keywords<'a>, all: &mut Conjunction) {
-        if let Some(address) = keywords.get("$ref") {
-            match self.reference(address) {
-                Ok(target) => all.add(target, address.pos, ANY),
-                Err(problem) => self.error(address.pos, problem),
+        for (keyword, value) in keywords.all() {
+            match keyword {
+                "$ref" => match self.reference(value) {
+                    Ok(target) => all.add(target, value.pos, ANY),
+                    Err(problem) => self.error(value.pos, problem),
+                },
+                "allOf" | "anyOf" | "oneOf" => {
+                    let branches = self.branches(keywords, keyword, value, &mut all.allowed);
+                    combine(keyword, branches, value.pos, all);
+                }
+                "not" => {
+                    let excluded = self.subschema(keywords, keyword, ANY).map(|it| it.expr);
+                    all.add(
+                        match_n(Made::int(0), Vec::from_iter(excluded)),
+                        value.pos,
+                        ANY,
+                    );
+                }
+                _ => {}
             }
-        }
-        for (keyword, value) in keywords.among(&["allOf", "anyOf", "oneOf"]) {
-            let mut branches = Vec::new();
-            for (index, item) in value.items().into_iter().flatten().enumerate() {
-                let branch = self.entry(keywords, [keyword, &index.to_string()], item, all.allowed);
-                all.allowed &= if keyword == "allOf" {
-                    branch.kinds
-                } else {
-                    ANY
-                };
-                branches.push(branch);
-            }
-            if branches.is_empty() {
-                self.error(value.pos, format!("{keyword} needs at least one schema"));
-            }
-            combine(keyword, branches, value.pos, all);
-        }
-
-        if let Some((excluded, value)) = self
-            .subschema(keywords, "not", ANY)
-            .zip(keywords.get("not"))
-        {
-            all.add(match_n(Made::int(0), vec![excluded.expr]), value.pos, ANY);
         }
 
         if keywords.among(&["then", "else"]).next().is_some()
@@ -249,9 +251,35 @@ impl<'a> Decoder<'a> {
     }
 }
 
+/// Adds `const` and `enum`. An `enum` loses the values that the keywords before it rule out.
+fn add_values(keywords: &Keywords<'_>, mut so_far: Kinds, all: &mut Conjunction) {
+    for (keyword, value) in keywords.among(&["type", "const", "enum"]) {
+        let values = match keyword {
+            "type" => {
+                so_far = all.allowed;
+                continue;
+            }
+            "const" => vec![value],
+            _ => {
+                let listed = value.items().into_iter().flatten();
+                listed.filter(|it| it.kind() & so_far != 0).collect()
+            }
+        };
+
+        let kinds = values.iter().fold(0, |kinds, it| kinds | it.kind());
+        let alternatives = values.into_iter().map(Made::exactly).collect();
+        all.add(Made::chain(Op::Or, alternatives), value.pos, kinds);
+        so_far &= kinds;
+    }
+}
+
 /// Adds `allOf`, `anyOf` or `oneOf`. A branch is left out if the kinds already say the same.
 fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Conjunction) {
     let union = |branches: &[Schema]| branches.iter().fold(0, |kinds, it| kinds | it.kinds);
+    branches.retain(|branch| branch.kinds != 0);
+    if keyword == "anyOf" && branches.len() == 1 {
+        return all.add(branches.remove(0).expr, pos, ANY);
+    }
     all.allowed &= union(&branches);
 
     let are_distinct_types = branches.iter().all(|it| it.is_only_type)
@@ -259,12 +287,15 @@ fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Conjunc
             == union(&branches).count_ones();
     branches.retain(|branch| match keyword {
         "allOf" => !branch.is_only_type,
-        "oneOf" if are_distinct_types => false,
-        _ => branch.kinds != 0,
+        "oneOf" => !are_distinct_types,
+        _ => true,
     });
 
-    // The schema `true` does not check the kinds that it was converted for.
-    let kinds = if branches.iter().any(|it| it.expr.is_top()) {
+    // The schemas `true` and `false` do not name the kinds that they were converted for.
+    let kinds = if branches
+        .iter()
+        .any(|it| it.expr.is_top() || it.expr.is_nothing())
+    {
         ANY
     } else {
         union(&branches)

@@ -37,7 +37,12 @@ impl<'a> Decoder<'a> {
                 );
             }
             match keyword {
-                "type" if names_integer(value) => add(NUMBER, value, Made::name("int")),
+                "type" => integers(value).for_each(|_| add(NUMBER, value, Made::name("int"))),
+                "exclusiveMinimum" | "exclusiveMaximum" => {
+                    if let Some(bound) = bound(keywords, keyword, value) {
+                        add(NUMBER, value, bound);
+                    }
+                }
                 "multipleOf" if !is_positive(value) => {
                     self.error(value.pos, "want a number above zero")
                 }
@@ -67,8 +72,7 @@ impl<'a> Decoder<'a> {
             }
         }
 
-        let exclusive = keywords.among(&["exclusiveMinimum", "exclusiveMaximum"]);
-        for (name, value) in exclusive.chain(keywords.among(&["minimum", "maximum"])) {
+        for (name, value) in keywords.among(&["minimum", "maximum"]) {
             found.extend(bound(keywords, name, value).map(|it| (NUMBER, it)));
         }
         found.extend(self.contains(keywords).map(|it| (LIST, it)));
@@ -180,12 +184,12 @@ fn is_positive(value: &Value) -> bool {
     matches!(&value.data, Data::Number(text, false, _) if text.parse() != Ok(0.0))
 }
 
-fn names_integer(types: &Value) -> bool {
+fn integers(types: &Value) -> impl Iterator<Item = &Value> {
     types
         .items()
         .unwrap_or(std::slice::from_ref(types))
         .iter()
-        .any(|it| it.text() == Some("integer"))
+        .filter(|it| it.text() == Some("integer"))
 }
 
 /// In draft 4 the exclusive keyword is a flag of the other. The reference takes `false` for `true`.

@@ -101,8 +101,13 @@ impl Builder<'_> {
         for entry in merge::entries(self.nodes, pairs, &mut self.merges)? {
             let key = &self.nodes[entry.key];
             let own = key.comments.as_deref().cloned().unwrap_or_default();
+            let merge_key = entry.merge_key.map(|it| &self.nodes[it]);
+            let of_merge = merge_key.and_then(|it| it.comments.as_deref());
+            self.comments.extend(of_merge.map(|it| it.head.as_str()));
+
             let above = std::mem::take(&mut self.comments) + &own.head;
-            let apart = self.line.max(1) + above.lines().count() + 1 < key.line;
+            let line = merge_key.unwrap_or(key).line;
+            let apart = !fields.is_empty() && self.line + above.lines().count() + 1 < line;
             let docs = (above + &own.foot)
                 .lines()
                 .map(|it| it.replacen('#', "//", 1))

@@ -9,6 +9,8 @@ pub(super) struct Entry {
     pub(super) name: String,
     pub(super) key: NodeId,
     pub(super) value: NodeId,
+    /// The `<<` that stands right before the entry, whose comments it takes.
+    pub(super) merge_key: Option<NodeId>,
     /// True if the value is written in another mapping.
     pub(super) is_merged: bool,
     /// True from the first `<<` on. Before that, CUE unifies the entries of one name.
@@ -58,6 +60,7 @@ pub(super) fn entries(
 ) -> Result<Vec<Entry>, Bad> {
     let mut entries = Vec::new();
     let mut overrides = false;
+    let mut merge_key = None;
 
     // The next pair is last. Of several merged mappings the first one wins, so it is taken last.
     let mut pending = Vec::from_iter(pairs.iter().rev().map(|pair| (*pair, 0)));
@@ -67,6 +70,7 @@ pub(super) fn entries(
         }
         if is_merge_key(&nodes[key]) {
             overrides = true;
+            merge_key = nodes[key].comments.as_ref().map(|_| key).or(merge_key);
             match (&nodes[value].kind, &nodes[target(nodes, value)].kind) {
                 (NodeKind::List(sources), _) => {
                     budget.spend(&nodes[key])?;
@@ -96,6 +100,7 @@ pub(super) fn entries(
             name,
             key,
             value,
+            merge_key: merge_key.take(),
             is_merged: depth > 0,
             overrides,
         });

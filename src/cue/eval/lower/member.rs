@@ -19,6 +19,13 @@ impl Lowerer<'_> {
         };
         let mut members = Vec::with_capacity(written.len());
 
+        // Messages show the number of a `let`, which follows the order of the declarations.
+        for &id in written {
+            if let tree::Decl::Let { name, .. } = self.tree.decl(id) {
+                self.let_label(id, name.name);
+            }
+        }
+
         for &id in written {
             for (name, pos) in self.resolution.unused(id) {
                 match self.e.names.get(name) {

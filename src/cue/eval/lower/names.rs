@@ -1,6 +1,6 @@
 //! Lowers identifiers and labels.
 
-use super::Lowerer;
+use super::{Lowerer, Step};
 use crate::eval::model::error::Arg;
 use crate::eval::model::kind::Kind;
 use crate::eval::model::label::{self, Label, LabelKind};
@@ -22,7 +22,11 @@ impl Lowerer<'_> {
     pub(super) fn identifier(&mut self, x: ExprId, name: Name) -> XId {
         let pos = self.tree.pos(x);
         let label = self.label_of(name);
-        let Reference { target, frames: up } = self
+        let Reference {
+            target,
+            frames: up,
+            depth,
+        } = self
             .resolution
             .references
             .get(&x)
@@ -74,6 +78,11 @@ impl Lowerer<'_> {
                         tree::Expr::Ident(_) => self.val(Data::Str(label.name()), x),
                         _ => self.expr(written),
                     };
+                }
+                // Outside of its own field, `cue` takes such an alias for a label at the top of the
+                // file.
+                LabelForm::Computed(key) if !self.steps.contains(&Step::Label(key)) => {
+                    Expr::LabelRef { up: depth, label }
                 }
                 _ => Expr::LabelRef { up, label },
             },

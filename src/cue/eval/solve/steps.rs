@@ -360,6 +360,9 @@ impl Evaluator {
         if wait.is_some() && !self.is_over() && (error.is_some() || job == Job::Reference) {
             self.reads.order_matters = true;
             self.vertices.work_mut(v).steps[index].was_unknown |= self.is_unknown(error);
+            if !error.is_some() && self.open_steps(v).len() > FEW_STEPS / 2 {
+                wait = self.stack.until_outermost_of(v, wait);
+            }
             return self.set_state(v, index, State::PutBack(wait, error));
         }
 

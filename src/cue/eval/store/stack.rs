@@ -192,6 +192,25 @@ impl Stack {
         }
     }
 
+    /// Makes a wait for a step of `v` last until the steps of `v` right around that have ended too.
+    /// Embeddings of a struct's own fields all wait for each other, and would take exponential time
+    /// if each ran again after each of the others.
+    pub(crate) fn until_outermost_of(&self, v: VId, wait: Wait) -> Wait {
+        let is_own = |depth: &u32| {
+            let running = &self.running[*depth as usize - 1];
+            running.vertex == v && running.activity == Activity::Value
+        };
+        let depths = (wait.outer.max(1)..=wait.inner).rev();
+        match depths.take_while(is_own).last() {
+            Some(inner) => Wait {
+                inner,
+                run: self.wait_for(inner).run,
+                ..wait
+            },
+            None => wait,
+        }
+    }
+
     /// Removes from a wait the entry that has just ended.
     #[inline]
     pub(crate) fn remaining(&self, wait: Wait) -> Wait {

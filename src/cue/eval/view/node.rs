@@ -1,6 +1,8 @@
 //! All that the printers, the standard library and the search for references may ask of a vertex
 //! or a frame. The tables themselves are private to the evaluator.
 
+use rustc_hash::FxHashMap;
+
 use super::View;
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
@@ -183,6 +185,19 @@ impl View<'_> {
             Expr::Struct(body) if is_alone => Some(body),
             _ => None,
         }
+    }
+
+    /// Returns the frame of each literal in the struct of a field, by the frame around the literal.
+    pub(crate) fn frames_beside(&self, field: VId) -> FxHashMap<(SId, EnvId), EnvId> {
+        let parent = &self.ev.vertices[self.ev.vertices[field].parent];
+        let frames = parent
+            .literals()
+            .iter()
+            .filter_map(|it| match self.ev.program.expr(it.x) {
+                Expr::Struct(literal) => Some(((literal, self.ev.frames[it.env].up), it.env)),
+                _ => None,
+            });
+        frames.collect()
     }
 
     /// Returns true for a value such as a decoded document, which has the path of its reader only

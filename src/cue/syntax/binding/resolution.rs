@@ -40,6 +40,8 @@ pub(crate) struct Reference {
     /// The number of structs, lists and clauses between the use and the declaration, or else the
     /// top.
     pub(crate) frames: u32,
+    /// The number of all such frames around the use.
+    pub(crate) depth: u32,
 }
 
 /// A name in a struct. If several patterns there declare it, one use counts for all.

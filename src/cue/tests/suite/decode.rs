@@ -41,16 +41,13 @@ fn ten_thousand_levels_are_read_and_more_are_refused() {
     assert!(of_yaml(&lists(10_000)).contains(&lists(10_000)));
     assert!(of_toml(&format!("a = {}", lists(10_000))).contains(&lists(10_000)));
 
-    for refusal in [
-        of_yaml(&lists(10_001)),
-        of_yaml(&"- ".repeat(100_000)),
-        of_toml(&format!("a = {}", "{a = ".repeat(100_000))),
-    ] {
-        assert!(
-            refusal.contains("10000 deep") || refusal.contains("depth"),
-            "{refusal}"
-        );
+    for text in [lists(10_001), "- ".repeat(100_000)] {
+        let refusal = of_yaml(&text);
+        assert!(refusal.contains("at most 10000 deep"), "{refusal}");
     }
+
+    let refusal = of_toml(&format!("a = {}", "{a = ".repeat(100_000)));
+    assert!(refusal.contains("depth"), "{refusal}");
 }
 
 #[test]

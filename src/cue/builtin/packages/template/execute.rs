@@ -115,12 +115,19 @@ impl<'t> Renderer<'t> {
                 self.enter(body, dot, outer_variables);
             }
             Node::Range(pipe, body, otherwise) => {
-                let mut elements = elements(self.scope.pipe(pipe, &dot)?, pipe)?.peekable();
+                let source = self.scope.pipe(pipe, &dot)?;
+                let counts_with_two = matches!(source, Value::Int(..)) && pipe.variables.len() > 1;
+
+                let mut elements = elements(source, pipe)?.peekable();
                 if elements.peek().is_some() {
                     let frame = self.enter(body, dot, outer_variables);
                     frame.next = body.len();
                     frame.range = Some((pipe, Box::new(elements)));
                 } else {
+                    // Only pravo accepts this form, and its `else` sees the outer variables.
+                    if counts_with_two {
+                        self.scope.variables.truncate(outer_variables);
+                    }
                     self.enter(otherwise, dot, outer_variables);
                 }
             }

@@ -162,7 +162,8 @@ impl Walk<'_> {
 /// Returns the candidates after one more choice.
 fn count_votes(branches: &[Branch]) -> Vec<Candidate> {
     // Earlier choices lose their vote with the last value that they have preferred.
-    // `(*1 | int) & (*3 | int) & (*2 | 1)` is `2`, but with `(*3 | 1)` at its end it has no default.
+    // `(*1 | int) & (*3 | int) & (*2 | 1)` is `2`, but with `(*3 | 1)` at its end it has no
+    // default.
     let earlier_count = branches
         .iter()
         .any(|it| it.from.vote == Vote::For || it.from.is_last_pick_marked);

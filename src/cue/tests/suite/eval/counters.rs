@@ -108,3 +108,16 @@ fn a_sort_leaves_none_of_its_comparisons() {
     assert!(counters.vertices < 400 * 8, "{counters:?}");
     assert!(counters.working < 10, "{counters:?}");
 }
+
+#[test]
+fn embeddings_of_own_fields_do_not_take_exponential_time() {
+    let rounds = "0, ".repeat(60);
+    let text = format!("x: {{for _ in [{rounds}] {{_part: a: 1, _part}}}}");
+    let (mut e, p) = load_with(Arc::new(StandardLibrary), &[&text]);
+    let root = e.root(p);
+    e.finalize(root);
+
+    let path = ["x", "a"].map(|name| e.string_label(name));
+    let v = e.eval_path(root, &path).expect("the path is there");
+    assert_eq!(e.compact(Val::bare(Data::Vertex(v))), "1");
+}
