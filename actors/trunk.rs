@@ -34,7 +34,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How another commit relates to the commit of this job.
+/// The relation of another commit to the commit of this job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CommitRelation {
     /// It is the same commit.

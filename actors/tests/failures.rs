@@ -91,7 +91,7 @@ fn a_create_of_unknown_result_keeps_its_lock_and_every_plan_warns() {
             "{}",
             plan.warnings[0]
         );
-        assert!(plan.warnings[0].contains(
+        assert!(plan.warnings[0].ends_with(
             "tester on host here) stopped while it was being created; look for an object nobody \
              manages"
         ));

@@ -34,7 +34,6 @@ mod why;
 mod workspace;
 
 use crate::args::{Command, Metadata, Plugin, Policy, Providers};
-use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 
@@ -53,12 +52,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         backup::write(context, path)?;
     }
 
-    dispatch(context, command).map_err(|failure| match failure.code {
-        Code::Locked if context.global.compat_mode == CompatMode::OpenTofu => {
-            unlock::with_id(context, failure)
-        }
-        _ => failure,
-    })
+    dispatch(context, command).map_err(|failure| unlock::with_id(context, failure))
 }
 
 fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {

@@ -27,7 +27,7 @@ pub(crate) struct Program {
     mirror: Option<String>,
 }
 
-/// How a command ended, if it did not crash.
+/// The exit code and the output of a command that did not crash.
 pub(crate) struct Outcome {
     pub(crate) code: i32,
     pub(crate) stdout: String,

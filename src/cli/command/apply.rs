@@ -262,9 +262,10 @@ fn succeeded(
 /// Reports the counts of an apply that has begun. Any other error is passed on.
 fn failed(context: &Context, error: Error) -> Result<Code, Failure> {
     match error {
-        Error::Incomplete { applied, cause } => Ok(context
-            .reporter
-            .apply_failed(&applied, &Failure::from(*cause))),
+        Error::Incomplete { applied, cause } => {
+            let failure = super::unlock::with_id(context, Failure::from(*cause));
+            Ok(context.reporter.apply_failed(&applied, &failure))
+        }
         other => Err(other.into()),
     }
 }

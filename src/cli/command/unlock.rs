@@ -3,6 +3,7 @@
 //! OpenTofu has one lock for a state, and pravo one for each record. So the ID stands for all locks
 //! of one transaction, or for the lock that pravo holds on Terraform's file.
 
+use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::report::Outcome;
@@ -69,8 +70,13 @@ fn confirm(
     Ok(())
 }
 
-/// Words the failure at a held lock as OpenTofu does, since rules for retries look for that.
+/// Under the name `tofu`, words the failure at a held lock as OpenTofu does, since rules for
+/// retries look for that. Any other failure stays as it is.
 pub(super) fn with_id(context: &Context, failure: Failure) -> Failure {
+    if failure.code != Code::Locked || context.global.compat_mode != CompatMode::OpenTofu {
+        return failure;
+    }
+
     let locks = context.project.state().and_then(|state| state.locks());
     let locks = locks.map(|it| it.found).unwrap_or_default();
 

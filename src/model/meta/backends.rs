@@ -40,9 +40,9 @@ pub enum SettingKind {
 /// Says if pravo uses, ignores or refuses a [`BackendSetting`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SettingSupport {
-    /// It says which state is meant.
+    /// The setting selects the state, as a bucket or a key does.
     Place,
-    /// It says how to reach the state, and pravo uses it.
+    /// The setting gives access to the state, as an endpoint or a credential does.
     Access,
     /// The setting says how Terraform's file is locked or written, and pravo uses it when it
     /// publishes.
