@@ -94,6 +94,8 @@ impl Postponed {
             && !until.is_reversed
         {
             own.steps += until.steps - 1;
+            rank.delays
+                .splice(1.., self.until.delays[2..].iter().copied());
             rank.way.splice(..0, self.until.way.iter().copied());
         }
         rank

@@ -105,6 +105,11 @@ impl Evaluator {
             None => self.value_key(args[0]),
         };
         let key = data.with(call.0);
+        // The count of `d: {} | matchN(d, [{}])` is checked by the same call.
+        if self.stack.validators.contains(&(key, v)) {
+            return Err(self.structural_cycle(v));
+        }
+
         let mut running = self.stack.validators.iter();
         if running.any(|(other, outer)| *other == key && self.is_below_path(v, *outer)) {
             // In `c: matchN(1, [{a: c}]) & {}`, `a` is the very value that is being checked.
@@ -116,7 +121,7 @@ impl Evaluator {
         }
 
         self.stack.validators.push((key, v));
-        let result = self.invoke(func, call, args, true);
+        let result = self.nested(|ev| ev.invoke(func, call, args, true));
         self.stack.validators.pop();
         result
     }

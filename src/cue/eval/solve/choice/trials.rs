@@ -66,7 +66,8 @@ impl Evaluator {
             return found;
         };
         let around = self.enclosing_alternative(from, &choice);
-        let has_marks = self.has_marks(&choice);
+        let has_marks = self.has_marks(&choice)
+            && (around == Key::NONE || !self.repeats_one_value(from, &choice));
 
         for index in 0..self.alternative_count(&choice) {
             let (alternative, is_marked) = self.alternative(&choice, index);
@@ -83,7 +84,7 @@ impl Evaluator {
                 around,
                 choice: choice.key,
                 index: index as u32,
-                is_marked,
+                is_marked: is_marked && has_marks,
                 has_marks,
             };
             let earlier = found.len();
@@ -100,6 +101,28 @@ impl Evaluator {
             }
         }
         found
+    }
+
+    /// Returns true for `(3 | *3)`. That is just `3`, and no default of the choice around it.
+    fn repeats_one_value(&mut self, from: VId, choice: &Choice) -> bool {
+        if !self.so_far(from).atom.is_unset() {
+            return false;
+        }
+
+        let mut states = Vec::new();
+        for index in 0..self.alternative_count(choice) {
+            let (alternative, _) = self.alternative(choice, index);
+            if self.is_over() || self.cannot_fit(from, alternative) {
+                continue;
+            }
+
+            let trial = self.trial(from, index);
+            self.deeper(from, |ev| ev.settle(trial, Question::All));
+            if !self.early_error(trial).is_some() {
+                states.push(self.state_key(trial));
+            }
+        }
+        states.len() > 1 && states.iter().all(|state| *state == states[0])
     }
 
     pub(super) fn enclosing_alternative(&self, v: VId, choice: &Choice) -> Key {
