@@ -98,6 +98,11 @@ impl Orders {
         }
 
         self.find_mentions(ev, &fields);
+        if let Some(order) = self.order_of_only_row(fields.len()) {
+            arcs.extend(order.into_iter().map(|index| fields[index]));
+            return arcs;
+        }
+
         self.find_pairs(ev, &fields, around);
         let name = |index: usize| ev.names.get(ev.label(fields[index]).name());
         arcs.extend(
@@ -106,6 +111,20 @@ impl Orders {
                 .map(|index| fields[index]),
         );
         arcs
+    }
+
+    /// Returns the order of the text, if one literal declares all the fields.
+    fn order_of_only_row(&self, count: usize) -> Option<SmallVec<[usize; 16]>> {
+        let row = |it: &Mention| (it.literal, it.round);
+        let first = row(self.mentions.first()?);
+        if self.mentions.iter().any(|it| row(it) != first) {
+            return None;
+        }
+
+        let mut is_listed: SmallVec<[bool; 32]> = smallvec::smallvec![false; count];
+        let mut order = SmallVec::from_iter(self.mentions.iter().map(|it| it.field));
+        order.retain(|field: &mut usize| !std::mem::replace(&mut is_listed[*field], true));
+        (order.len() == count).then_some(order)
     }
 
     fn find_mentions(&mut self, ev: &Evaluator, fields: &[VId]) {
@@ -272,7 +291,7 @@ fn row<'a>(
 /// Returns the sorted positions of the literals that give no field. Such a literal separates the
 /// rows before it from those behind it.
 fn gaps(ev: &Evaluator, v: VId, rows: &[Row<'_>], places: &Places, joined: &[Operand]) -> Vec<Pos> {
-    if rows.len() < 2 {
+    if rows.len() < 2 || ev.structs(v).len() < 3 {
         return Vec::new();
     }
 
@@ -311,13 +330,18 @@ type Places = FxHashMap<SId, Pos>;
 /// reaches the last field decides.
 fn indirect_places(ev: &Evaluator, v: VId, fields: &[VId]) -> Places {
     let mut places = Places::default();
-    if ev.structs(v).len() < 2 {
+    let has_embedding = ev
+        .structs(v)
+        .iter()
+        .any(|info| ev.program.struct_lit(info.lit).embeds);
+    if ev.structs(v).len() < 2 || !has_embedding && ev.node(v).patterns().is_empty() {
         return places;
     }
 
     let literals = ev.structs(v).iter().map(|info| info.lit);
     let hosts =
         FxHashMap::from_iter(literals.flat_map(|it| embedded(ev, it).map(move |x| (x, it))));
+
     for field in fields {
         let mut conjuncts = SmallVec::<[_; 4]>::from_iter(ev.conjuncts(*field));
         if !hosts.is_empty() {

@@ -31,9 +31,9 @@ use trials::{Search, Survivor};
 /// A vertex with more choices than this compares them by the values that they name.
 const FEW_CHOICES: usize = 4;
 
-/// A choice that is repeated is made this many times. The second and the third time can still
+/// A choice that is repeated is made at least this often. The second and the third time can still
 /// overrule a default that disagrees.
-const MAX_REPETITIONS: u32 = 3;
+const REPETITIONS: u32 = 3;
 
 impl Evaluator {
     pub(super) fn take_choice(&mut self, v: VId, conjunct: Conjunct, alternatives: Alternatives) {
@@ -84,7 +84,11 @@ impl Evaluator {
     /// reads what differs between the rounds.
     fn choice_key(&mut self, v: VId, conjunct: &Conjunct, alternatives: Alternatives) -> Key {
         let own = self.key_of(conjunct);
-        if conjunct.info.within > 0
+        // The first choice of most fields is their only one, and needs no comparison.
+        let is_first_of_few =
+            self.vertices.work(v).choices.is_empty() && self.conjuncts(v).len() <= FEW_CHOICES;
+        if is_first_of_few
+            || conjunct.info.within > 0
             || matches!(alternatives, Alternatives::Evaluated(_))
             || self.vertices.work(v).seen.contains(own)
         {
@@ -97,7 +101,7 @@ impl Evaluator {
         };
 
         let work = self.vertices.work_mut(v);
-        let is_early = (1..MAX_REPETITIONS).any(|number| work.seen.insert(meaning.with(number)));
+        let is_early = (1..REPETITIONS).any(|number| work.seen.insert(meaning.with(number)));
         // A trial may meet the repetitions in another order than its owner.
         let is_picked = work.picks.iter().any(|(key, _)| *key == own);
         if is_early || is_picked { own } else { meaning }
