@@ -93,7 +93,8 @@ fn a_create_of_unknown_result_keeps_its_lock_and_every_plan_warns() {
         );
         assert!(plan.warnings[0].ends_with(
             "tester on host here) stopped while it was being created; look for an object nobody \
-             manages"
+             manages. The resource may exist without being in the state. Import it if it does; \
+             otherwise apply again."
         ));
         assert_eq!(plan.changes[0].extras.warnings, plan.warnings);
         assert_eq!(world.locks(), ["a"], "a plan leaves the lock");
