@@ -107,7 +107,8 @@ impl Builder<'_> {
 
             let above = std::mem::take(&mut self.comments) + &own.head;
             let line = merge_key.unwrap_or(key).line;
-            let apart = !fields.is_empty() && self.line + above.lines().count() + 1 < line;
+            let follows_brace = fields.is_empty() && self.open.len() > 1;
+            let apart = !follows_brace && self.line.max(1) + above.lines().count() + 1 < line;
             let docs = (above + &own.foot)
                 .lines()
                 .map(|it| it.replacen('#', "//", 1))
