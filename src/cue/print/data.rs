@@ -8,6 +8,7 @@ use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::ArcType;
 use crate::eval::limit::PART_BYTES;
+use crate::eval::model::program::XId;
 use crate::eval::value::{Data as Of, Val};
 use crate::eval::vertex::VId;
 use crate::number::Number;
@@ -64,16 +65,26 @@ pub fn to_data(ev: &Evaluator, v: Val, style: DataStyle) -> Result<Data, DataErr
         ev,
         style,
         orders: Orders::default(),
+        copy: None,
         depth: 0,
         left: ev.view().most_parts(),
     };
     reader.data(v)
 }
 
+/// A shared value that is printed as if a reference had copied it.
+#[derive(Clone, Copy)]
+struct Copied {
+    value: VId,
+    reference: XId,
+}
+
 struct Converter<'a> {
     ev: &'a Evaluator,
     style: DataStyle,
     orders: Orders,
+    /// The copy that the current value is a part of.
+    copy: Option<Copied>,
     depth: usize,
     /// The number of parts that may still be added.
     left: usize,
@@ -92,18 +103,42 @@ impl Converter<'_> {
         deeper(|| {
             let plain = ev.view().plain_default(v);
             match (plain.data, v.data) {
-                (Of::Vertex(x), Of::Vertex(owner)) => {
-                    // A disjunct has its own literals, but its owner knows how they were joined.
-                    let owner = ev.node(owner).shared();
-                    let chosen = matches!(ev.node(owner).base().data, Of::Disj(_));
-                    let joins = (!chosen || !self.style.literals).then_some(owner);
-                    self.vertex(x, Around { literals: x, joins })
-                }
+                (Of::Vertex(x), Of::Vertex(field)) => self.field(field, x),
                 (Of::Vertex(x), _) => self.vertex(x, Around::own(x)),
                 (_, Of::Vertex(owner)) => self.scalar(plain, owner),
                 _ => self.scalar(plain, VId::NONE),
             }
         })
+    }
+
+    /// Converts a field, whose struct or list is `value`.
+    fn field(&mut self, field: VId, value: VId) -> Result<Data, DataError> {
+        let ev = self.ev;
+        // A disjunct has its own literals, but its owner knows how they were joined.
+        let owner = ev.node(field).shared();
+        let chosen = matches!(ev.node(owner).base().data, Of::Disj(_));
+        let mut joins = (!chosen || !self.style.literals).then_some(owner);
+
+        let outer = self.copy;
+        if ev.node(field).prints_as_copy() {
+            let mut exprs = ev
+                .conjuncts(field)
+                .iter()
+                .map(|it| ev.program.conjunct_expr(it));
+            let reference = exprs.find(|x| x.is_some());
+            self.copy = reference.map(|reference| Copied { value, reference });
+            joins = None;
+        } else if owner != field {
+            self.copy = outer.filter(|copy| ev.node(owner).is_below(copy.value));
+        }
+
+        let around = Around {
+            literals: value,
+            joins,
+        };
+        let data = self.vertex(value, around);
+        self.copy = outer;
+        data
     }
 
     /// Counts parts against the limit.
@@ -149,7 +184,8 @@ impl Converter<'_> {
         match x.base().data {
             Of::Struct => {
                 let mut fields = Vec::with_capacity(x.arcs().len());
-                for a in self.orders.printed_arcs(ev, v, around) {
+                let copied_by = self.copy.map(|copy| copy.reference);
+                for a in self.orders.printed_arcs(ev, v, around, copied_by) {
                     let arc = ev.node(a);
                     if arc.label().is_string() && arc.arc() == ArcType::Member {
                         let name = ev.names.get(arc.label().name()).to_owned();

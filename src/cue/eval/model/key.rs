@@ -8,6 +8,12 @@
 pub(crate) struct Key(u64);
 
 impl Key {
+    /// Joins keys whose order and number of repetitions do not matter.
+    pub(crate) fn of_set(mut keys: Vec<Key>) -> Key {
+        keys.sort();
+        keys.dedup();
+        keys.into_iter().fold(Key::NONE, Key::with)
+    }
     pub(crate) const NONE: Key = Key(0);
 
     #[inline]

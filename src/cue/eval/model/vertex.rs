@@ -184,6 +184,10 @@ pub struct Vertex {
     pub(crate) has_choices: bool,
     pub(crate) is_closed: bool,
     pub(crate) is_watched: bool,
+    pub(crate) is_let: bool,
+    /// True if the vertex shares a target that `cue` copies. A copy prints its fields in another
+    /// order.
+    pub(crate) prints_as_copy: bool,
     /// The kinds that the conjuncts so far have in common.
     pub(crate) kind: Kind,
     /// The value without the fields, as it was when it was last asked for.
@@ -231,6 +235,8 @@ impl Vertex {
             has_choices: false,
             is_closed: false,
             is_watched: false,
+            is_let: false,
+            prints_as_copy: false,
             kind: Kind::TOP,
             base: Val::UNSET,
             matched: 0,
@@ -249,6 +255,7 @@ impl Vertex {
             arc: self.arc,
             depth: self.depth,
             matched: self.matched,
+            is_let: self.is_let,
             conjuncts: self.conjuncts.clone(),
             ..Self::new(self.parent, self.label, self.role)
         }

@@ -189,6 +189,8 @@ pub(crate) struct Progress {
     pub(crate) atom: Val,
     /// The conjunct that gave the atom or else the kind, for messages.
     pub(crate) holder: Option<Conjunct>,
+    /// True if a conjunct was `_`.
+    pub(crate) has_top: bool,
     pub(crate) lower: Option<Val>,
     pub(crate) upper: Option<Val>,
     pub(crate) length: usize,
@@ -201,6 +203,9 @@ pub(crate) struct Progress {
     pub(crate) is_fed: bool,
     /// True if the fields may not have come in the order of a loop, and printing depends on that.
     pub(crate) needs_sorting: bool,
+    /// True if a clause has yielded nothing. Its labels still give a computed field its place.
+    pub(crate) has_empty_clause: bool,
+    pub(crate) has_computed_label: bool,
     pub(crate) error: ErrId,
     pub(crate) open_choices: u32,
     pub(crate) choosing: Choosing,

@@ -6,6 +6,7 @@
 
 mod defaults;
 mod failure;
+mod likeness;
 mod scalars;
 mod sequence;
 mod trials;

@@ -15,6 +15,7 @@ impl Evaluator {
     pub(super) fn run_clause(&mut self, v: VId, clause: Conjunct, c: CId) -> Result<(), ErrId> {
         let at = self.program.comprehension(c).body;
         let rounds = self.rounds(c, clause.env)?;
+        self.so_far_mut(v).has_empty_clause |= rounds.is_empty();
         let is_nested = matches!(self.frames[clause.info.place].turn, Turn::Round(_));
         let place = if is_nested {
             self.after_reads(clause.info, at).place

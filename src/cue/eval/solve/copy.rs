@@ -10,8 +10,9 @@ use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::{Expr, Op, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, Item, RefId, RefNode, Stage, VId};
-use crate::eval::model::work::{Job, Wait};
+use crate::eval::model::vertex::{CloseInfo, Conjunct, Item, RefId, RefNode, Role, Stage, VId};
+use crate::eval::model::work::{Job, State, Step, Wait};
+use crate::eval::solve::meaning::Names;
 use crate::eval::solve::steps::Question;
 use crate::eval::store::stack::Activity;
 
@@ -287,15 +288,16 @@ impl Evaluator {
 
     /// Points a vertex at the target of its reference, if nothing else can ever be said about it.
     fn share(&mut self, v: VId, reference: Conjunct, target: VId) -> bool {
-        if self.so_far(v).parts != 1
+        let parts = self.so_far(v).parts;
+        if parts != 1 && !self.repeats_one_reference(v, reference)
             || self.reg.wait.is_some()
             || self.settle(v, Question::Conjuncts).is_some()
         {
             return false;
         }
         let end = self.vertices.shared(target);
-        let is_alone =
-            self.so_far(v).parts == 1 && self.so_far(v).taken == self.vertices[v].conjuncts.len();
+        let is_alone = self.so_far(v).parts == parts
+            && self.so_far(v).taken == self.vertices[v].conjuncts.len();
         if !is_alone
             || self.is_within(v, self.vertices[end].key)
             || !self.view().may_share(v, target)
@@ -308,7 +310,45 @@ impl Evaluator {
         self.so_far_mut(v).shared = Some(reference);
         self.vertices[v].base = Val::new(Data::Vertex(end), self.reg.src);
         self.vertices[v].is_closed = self.frames[reference.info.marks].has_seal;
+        self.vertices[v].prints_as_copy = if end == target {
+            !matches!(reference.item, Item::Val(_)) && self.is_temporary(target)
+        } else {
+            self.vertices[target].prints_as_copy
+        };
+        if parts > 1 {
+            let steps = self.vertices.work_mut(v).steps.iter_mut();
+            for repetition in steps.filter(|step| step.state == State::Ready) {
+                repetition.state = State::Done;
+            }
+        }
         true
+    }
+
+    /// Returns true for a `let`, an operand and the parts of an operand.
+    fn is_temporary(&self, v: VId) -> bool {
+        self.vertices[v].is_let
+            || self
+                .vertices
+                .upwards(v)
+                .map(|it| &self.vertices[it])
+                .any(|it| it.role == Role::Operand && !it.is_let)
+    }
+
+    /// Returns true for `a & a`, which is `a` and so keeps its order of fields.
+    fn repeats_one_reference(&mut self, v: VId, reference: Conjunct) -> bool {
+        let steps = self.open_steps(v);
+        let count = steps.len();
+        let is_ready = |step: &Step| step.job == Job::Reference && step.state == State::Ready;
+        if count != self.so_far(v).parts as usize || !steps.iter().skip(1).all(is_ready) {
+            return false;
+        }
+
+        let target_of = |ev: &mut Self, it: Conjunct| {
+            ev.meaning_key(ev.program.conjunct_expr(&it), it.env, Names::ByTarget)
+        };
+        let target = target_of(self, reference);
+        target.is_some()
+            && (1..count).all(|index| target_of(self, self.open_steps(v)[index].conjunct) == target)
     }
 
     pub(super) fn evaluate_shared(&mut self, v: VId, question: Question) -> Wait {
@@ -341,7 +381,11 @@ impl Evaluator {
             return self.finish(v);
         }
 
-        self.vertices[v].base.data = Data::Vertex(self.vertices.shared(target));
+        let end = self.vertices.shared(target);
+        if end != target {
+            self.vertices[v].base.data = Data::Vertex(end);
+            self.vertices[v].prints_as_copy = self.vertices[target].prints_as_copy;
+        }
         if !self.vertices[target].is_finished() {
             return wait;
         }
@@ -388,6 +432,7 @@ impl Evaluator {
         so_far.shared = None;
         so_far.parts += 1;
         self.vertices[v].base = Val::UNSET;
+        self.vertices[v].prints_as_copy = false;
         self.vertices[v].stage = Stage::Begun;
     }
 }

@@ -207,7 +207,8 @@ impl Evaluator {
         if own.err().is_some_and(|error| self.errors.is_fatal(error)) {
             return Wait::NONE;
         }
-        if self.so_far(v).needs_sorting {
+        let so_far = self.so_far(v);
+        if so_far.needs_sorting || so_far.has_empty_clause && so_far.has_computed_label {
             self.sort_fields(v);
         }
         let is_decided = own.err().is_none();

@@ -66,6 +66,7 @@ impl Evaluator {
             return Ok(*v);
         }
         let v = self.add_operand(x, env);
+        self.vertices[v].is_let = true;
         self.caches.lets.insert(key, v);
         Ok(v)
     }

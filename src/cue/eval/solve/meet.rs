@@ -13,7 +13,9 @@ use crate::syntax::source::Pos;
 impl Evaluator {
     pub(super) fn take_value(&mut self, v: VId, conjunct: Conjunct, value: Val) {
         if value.data == Data::Kind(Kind::TOP) {
-            self.so_far_mut(v).holder.get_or_insert(conjunct);
+            let so_far = self.so_far_mut(v);
+            so_far.holder.get_or_insert(conjunct);
+            so_far.has_top = true;
             return;
         }
         self.so_far_mut(v).parts += 1;

@@ -247,12 +247,21 @@ impl Evaluator {
     }
 
     /// Returns the position up to which the text is evaluated when a reference is followed. That
-    /// is the first declaration of its field.
-    fn evaluated_until(&self, v: VId, reference: &Place) -> XId {
-        let first = self
-            .conjuncts(v)
-            .first()
-            .filter(|it| it.info.place == reference.up);
+    /// is the first declaration of the field around it that stands beside its target.
+    fn evaluated_until(&self, v: VId, reference: &Place, source: PlaceId) -> XId {
+        let mut levels = self
+            .frames
+            .turns(source)
+            .filter(|it| it.turn == Turn::Field);
+        let Some(scope) = levels.nth(self.prefixes(reference.at).count() - 1) else {
+            return reference.at;
+        };
+
+        let mut firsts = self
+            .vertices
+            .upwards(v)
+            .filter_map(|it| self.conjuncts(it).first());
+        let first = firsts.find(|it| self.frames[it.info.place].at == scope.at);
         first.map_or(reference.at, |it| {
             self.program.conjunct_expr(it).min(reference.at)
         })
@@ -273,7 +282,7 @@ impl Evaluator {
                 _ => return None,
             }
         }
-        first
+        first.filter(|x| self.names_field(*x))
     }
 
     /// `first` is the delay of the first declaration of the struct itself.
@@ -328,6 +337,20 @@ impl Evaluator {
         let decls = self.program.struct_decls(literal);
         let holder = decls.get(decls.partition_point(|d| self.last_expr(*d) < inner));
         holder.is_none_or(|d| matches!(self.program.expr(self.last_expr(*d)), Expr::Struct(_)))
+    }
+
+    /// Returns true for a reference, unless it means a `let` or a part of an operand.
+    fn names_field(&self, x: XId) -> bool {
+        let start = self.prefixes(x).last().unwrap_or(x);
+        self.program.is_reference(start) && !matches!(self.program.expr(x), Expr::Let { .. })
+    }
+
+    /// Returns `a.b[0]`, `a.b` and `a`.
+    fn prefixes(&self, x: XId) -> impl Iterator<Item = XId> {
+        std::iter::successors(Some(x), |x| match self.program.expr(*x) {
+            Expr::Selector { x, .. } | Expr::Index { x, .. } => Some(x),
+            _ => None,
+        })
     }
 
     /// Returns true if a reference is all that its literal says about a field.
@@ -388,13 +411,15 @@ impl Evaluator {
                     // A reference to an earlier reference goes straight to the end of the chain.
                     // So does a field of an earlier struct, which has followed that reference
                     // before.
-                    let until =
-                        *evaluated_until.get_or_insert_with(|| self.evaluated_until(v, place));
-                    is_evaluated =
-                        self.program.is_reference(copied) && (is_evaluated || copied < until);
+                    let until = *evaluated_until
+                        .get_or_insert_with(|| self.evaluated_until(v, place, source));
+                    let is_link = self.names_field(copied)
+                        && (!place.at.is_some() || self.names_field(place.at));
+                    is_evaluated = is_link && (is_evaluated || copied < until);
                     let is_followed =
                         || is_evaluated || is_in_earlier_struct && self.stands_alone(place);
-                    if !(self.program.is_reference(copied) && is_followed()) {
+                    // The result of a call has taken its step already.
+                    if place.at.is_some() && !(is_link && is_followed()) {
                         delay.steps += 1;
                     }
                     is_in_earlier_struct |= copied < place.at;

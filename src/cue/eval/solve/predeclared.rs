@@ -271,9 +271,13 @@ impl Evaluator {
         argument.info.marks =
             self.frames
                 .add_mark(argument.info.marks, mark, self.key_of(&argument));
-        argument.info.place =
-            self.frames
-                .add_place(argument.info.place, x, Turn::Copy(PlaceId::NONE, x));
+        if self.program.is_reference(x) {
+            self.caches.closed_references.insert(x);
+        } else {
+            argument.info.place =
+                self.frames
+                    .add_place(argument.info.place, x, Turn::Copy(PlaceId::NONE, x));
+        }
         self.take(v, argument);
         Ok(())
     }
@@ -350,8 +354,12 @@ impl Evaluator {
             .map(|element| self.atom_or_vertex(element))
             .collect();
         if form == Form::And {
-            for value in values {
-                self.take_value(v, argument, value);
+            for (number, value) in (0..).zip(values) {
+                let mut element = argument;
+                element.info.place =
+                    self.frames
+                        .add_place(argument.info.place, x, Turn::Round(number));
+                self.take_value(v, element, value);
             }
         } else if values.is_empty() {
             let cause = self.errf_at(

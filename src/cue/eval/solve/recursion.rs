@@ -94,7 +94,8 @@ impl Evaluator {
         calls.take(3).count() == 3 && around().iter().any(is_of_clause)
     }
 
-    /// Returns true if the vertex is fed or, for a field, if the vertex of the last visit was.
+    /// Returns true if the vertex is fed or, for a field, if the vertex of the last visit was. The
+    /// value that a validator is checking may repeat too.
     pub(super) fn may_repeat(&self, v: VId, reference: Conjunct, target: Key) -> bool {
         let last = self
             .frames

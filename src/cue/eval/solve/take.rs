@@ -181,6 +181,7 @@ impl Evaluator {
                 }
                 Decl::Dynamic { key, arc, .. } => {
                     is_struct |= arc == ArcType::Member;
+                    self.so_far_mut(v).has_computed_label = true;
                     self.put_off(v, Job::Label(d), own.part(key));
                 }
                 Decl::Pattern { filter, .. } => self.take_pattern(v, own.part(filter), d),

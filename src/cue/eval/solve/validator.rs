@@ -105,6 +105,7 @@ impl Evaluator {
             None => self.value_key(args[0]),
         };
         let key = data.with(call.0);
+        self.count_looks(v, self.stack.validators.len());
         // The count of `d: {} | matchN(d, [{}])` is checked by the same call.
         if self.stack.validators.contains(&(key, v)) {
             return Err(self.structural_cycle(v));
@@ -128,10 +129,10 @@ impl Evaluator {
 
     /// Returns true if an ancestor of `v` has the path of `outer`.
     fn is_below_path(&self, v: VId, outer: VId) -> bool {
-        let mut ancestors = self.vertices.upwards(v).skip(1);
+        let ancestors = self.vertices.upwards(v).skip(1);
         ancestors
-            .find(|above| self.vertices[*above].depth == self.vertices[outer].depth)
-            .is_some_and(|above| self.path_key(above) == self.path_key(outer))
+            .filter(|above| self.vertices[*above].depth == self.vertices[outer].depth)
+            .any(|above| self.path_key(above) == self.path_key(outer))
     }
 
     fn wrap_first(&mut self, cause: ErrId, template: &'static str, args: Vec<Arg>) -> ErrId {

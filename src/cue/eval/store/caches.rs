@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::eval::model::history::MarkId;
 use crate::eval::model::program::XId;
@@ -24,6 +24,8 @@ pub(crate) struct Caches {
     pub(crate) reused_seals: FxHashMap<MarkId, Vec<MarkId>>,
     /// The arguments that are being evaluated without closedness.
     pub(crate) open_arguments: Vec<VId>,
+    /// The references that are an argument of `close`. They do not count for the order of fields.
+    pub(crate) closed_references: FxHashSet<XId>,
     /// The root of each standard package, by its path.
     pub(crate) standard: FxHashMap<String, VId>,
     pub(crate) snippets: FxHashMap<(String, &'static str), XId>,

@@ -158,6 +158,15 @@ impl<'e> Node<'e> {
         self.all.shared(self.id)
     }
 
+    /// Returns true if the vertex shares a target that `cue` copies.
+    pub(crate) fn prints_as_copy(self) -> bool {
+        self.all[self.id].prints_as_copy
+    }
+
+    pub(crate) fn is_below(self, other: VId) -> bool {
+        self.all.upwards(self.id).any(|above| above == other)
+    }
+
     /// Follows a disjunction to the alternative that is left.
     #[inline]
     pub(crate) fn alternative(self) -> VId {
@@ -216,12 +225,18 @@ impl View<'_> {
             .count()
     }
 
+    /// Returns true for a declaration in the body of a clause, in the first round of that clause.
+    pub(crate) fn is_first_round(&self, conjunct: &Conjunct) -> bool {
+        let frames = &self.ev.frames;
+        frames[frames[conjunct.info.place].up].turn == Turn::Round(0)
+    }
+
     /// Returns the outermost reference through which a conjunct came. It is 0 in a recursion.
     pub(crate) fn first_reference(&self, conjunct: &Conjunct) -> XId {
         let trail = || self.ev.frames.trail(conjunct.info.trail);
         let first = trail()
             .map(|visit| visit.expr)
-            .filter(|x| x.is_some())
+            .filter(|x| x.is_some() && !self.ev.caches.closed_references.contains(x))
             .last();
         first
             .filter(|_| !trail().any(|visit| visit.repeats))

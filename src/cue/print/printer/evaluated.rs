@@ -229,7 +229,7 @@ impl Printer<'_> {
     }
 
     fn with_fields(&mut self, v: VId, base: Val) -> ExprId {
-        let mut fields = self.orders.printed_arcs(self.ev, v, Around::own(v));
+        let mut fields = self.orders.printed_arcs(self.ev, v, Around::own(v), None);
         let is_list = self.ev.node(v).is_list()
             || fields
                 .first()

@@ -97,7 +97,7 @@ impl Evaluator {
             .iter()
             .map(|candidate| (candidate.value, live != 0 && candidate.marks == live))
             .collect();
-        // Where two defaults disagree, the order of the choices may let a third decide.
+        // If two defaults disagree, a third choice may still give one. That takes trials.
         let default_count = survivors
             .iter()
             .filter(|(_, is_default)| *is_default)

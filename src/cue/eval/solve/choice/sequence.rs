@@ -13,7 +13,7 @@ use crate::eval::model::key::Key;
 use crate::eval::model::vertex::VId;
 use crate::eval::model::work::Choice;
 
-/// What some choices say about a value. Of two votes, the greater counts.
+/// Says whether some choices make a value a default. If two votes differ, the later variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Vote {
     Neutral,

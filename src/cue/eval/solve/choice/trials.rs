@@ -1,8 +1,6 @@
 //! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its
 //! owner and the picks so far. Nothing is undone.
 
-use std::cmp::Reverse;
-
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
@@ -11,7 +9,7 @@ use super::defaults::{self, Decision, Way};
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
 use crate::eval::model::key::Key;
-use crate::eval::model::kind::{ArcType, Code, Kind};
+use crate::eval::model::kind::{ArcType, Code};
 use crate::eval::model::program::Expr;
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, Literal, VId};
@@ -19,6 +17,10 @@ use crate::eval::model::work::{Choice, State, Wait};
 use crate::eval::solve::limit;
 use crate::eval::solve::meaning::Names;
 use crate::eval::solve::steps::Question;
+
+/// Up to this many choices are made in the order of `cue`, and more as they have come. Each trial
+/// has to work that order out again.
+const MAX_ORDERED: usize = 16;
 
 /// A trial in which all choices are made and nothing has failed.
 #[derive(Clone)]
@@ -55,7 +57,14 @@ impl Evaluator {
     pub(super) fn first_open_choice(&self, v: VId) -> Option<Choice> {
         let choices = &self.vertices.work(v).choices;
         let open = choices.iter().filter(|choice| choice.picked.is_none());
-        open.min_by_key(|choice| Reverse(choice.conjunct.info.within))
+        let innermost = open.clone().map(|it| it.conjunct.info.within).max()?;
+        let mut rivals = open.filter(|it| it.conjunct.info.within == innermost);
+
+        if choices.len() > MAX_ORDERED || rivals.clone().nth(1).is_none() {
+            return rivals.next().copied();
+        }
+        rivals
+            .min_by_key(|it| self.arrival(v, &it.conjunct))
             .copied()
     }
 
@@ -253,7 +262,15 @@ impl Evaluator {
 
     /// Returns a conflict in a trial or in one of its plain fields. No later choice can fix it.
     pub(super) fn early_error(&mut self, trial: VId) -> ErrId {
-        let own = self.own_error(trial, Wait::NONE);
+        // `cue` checks bounds after the last choice. Until then, a default beyond them still
+        // counts.
+        let so_far = self.so_far(trial);
+        let is_bare_atom = !so_far.atom.is_unset() && self.vertices[trial].arcs.is_empty();
+        let own = if is_bare_atom && so_far.open_choices > 0 {
+            so_far.error
+        } else {
+            self.own_error(trial, Wait::NONE)
+        };
         if self.errors.is_fatal(own) {
             return own;
         }
@@ -311,44 +328,19 @@ impl Evaluator {
     /// Returns a key that two unfinished trials share if all further picks give both the same
     /// value.
     fn state_key(&mut self, trial: VId) -> Key {
-        let mut literals = self.vertices[trial].literals().to_vec();
+        let literals = self.vertices[trial].literals().to_vec();
         if !self.so_far(trial).is_closed_list || !self.vertices[trial].arcs.is_empty() {
             return self.key_with_literals(trial, literals);
         }
 
         // The constraints on elements mean nothing to a list that can't have any. `likeness` only
         // needs to know that there are some.
-        literals.retain(|it| !self.is_empty_brackets(it));
-        self.key_with_literals(trial, Vec::new())
-            .with(literals.is_empty())
-    }
-
-    /// Returns a key that trials share if `cue` keeps only the first of them. It does not tell
-    /// `[] & [...int]` from `[...int]`, and after the last choice it tells no empty lists apart.
-    pub(super) fn likeness(&mut self, trial: VId) -> Key {
-        let vertex = &self.vertices[self.vertices.shared(trial)];
-        if vertex.kind != Kind::LIST || !vertex.arcs.is_empty() || vertex.may_change() {
-            return Key::NONE.with(trial.0);
-        }
-        if self.so_far(trial).open_choices == 0 {
-            return if self.node(trial).is_list() {
-                Key::NONE
-            } else {
-                Key::NONE.with(trial.0)
-            };
-        }
-
-        let mut literals = vertex.literals().to_vec();
-        literals.retain(|it| !self.is_empty_brackets(it));
-        self.key_with_literals(trial, literals)
-    }
-
-    fn is_empty_brackets(&self, literal: &Literal) -> bool {
-        matches!(self.program.expr(literal.x), Expr::List(elements) if elements.range().is_empty())
+        let has_tail = literals.iter().any(|it| self.has_tail(it));
+        self.key_with_literals(trial, Vec::new()).with(has_tail)
     }
 
     /// Returns a key for the state of a trial, as if it had just these literals.
-    fn key_with_literals(&mut self, trial: VId, literals: Vec<Literal>) -> Key {
+    pub(super) fn key_with_literals(&mut self, trial: VId, literals: Vec<Literal>) -> Key {
         let atom = self.so_far(trial).atom;
         let value = if atom.is_unset() {
             self.constraint(trial)
@@ -363,7 +355,9 @@ impl Evaluator {
             return Key::NONE.with(trial.0);
         }
 
-        let mut parts = vec![self.value_key(value)];
+        let mut parts = vec![self.value_key(value).with(work.so_far.has_top)];
+        let bounds = [work.so_far.lower, work.so_far.upper].into_iter().flatten();
+        parts.extend(bounds.map(|bound| self.value_key(bound)));
         parts.extend(work.checks.iter().map(|(check, _)| self.value_key(*check)));
         for choice in work.choices.iter().filter(|choice| choice.picked.is_none()) {
             parts.push(choice.key.with(self.enclosing_alternative(trial, choice)));
@@ -401,8 +395,6 @@ impl Evaluator {
         }
 
         self.spend(trial, parts.len() as u64);
-        parts.sort();
-        parts.dedup();
-        parts.into_iter().fold(Key::NONE, Key::with)
+        Key::of_set(parts)
     }
 }

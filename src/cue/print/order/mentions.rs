@@ -1,0 +1,119 @@
+//! Lists the declarations that decide the order of a struct's fields.
+
+use rustc_hash::FxHashSet;
+use smallvec::SmallVec;
+
+use crate::eval::Evaluator;
+use crate::eval::model::program::{DId, Decl, SId, XId};
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
+
+/// One declaration of a field.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Mention {
+    pub(super) literal: SId,
+    /// The outermost reference that brought the declaration, if any.
+    pub(super) reference: XId,
+    pub(super) round: EnvId,
+    /// The number of clauses around the declaration, within its struct.
+    pub(super) clauses: usize,
+    pub(super) decl: DId,
+    /// The index of the field.
+    pub(super) field: usize,
+    /// True if the literal is the body of a clause, in its first round.
+    pub(super) is_first_round: bool,
+}
+
+/// Fills `mentions` with the declarations of the fields of `v`, sorted.
+pub(super) fn find(
+    ev: &Evaluator,
+    v: VId,
+    fields: &[VId],
+    copied_by: Option<XId>,
+    mentions: &mut Vec<Mention>,
+) {
+    let view = ev.view();
+    let mut frames = None;
+    mentions.clear();
+    for (index, field) in fields.iter().enumerate() {
+        for (decl, conjunct) in declarations(ev, v, *field) {
+            let literal = ev.program.decl_struct(decl);
+
+            // A label with an alias has a frame of its own, beside that of its literal.
+            let mut round = conjunct.env;
+            if matches!(ev.program.decl(decl), Decl::Dynamic { named: true, .. }) {
+                let frames = frames.get_or_insert_with(|| view.frames_beside(*field));
+                let key = (literal, view.frame(round).up);
+                round = frames.get(&key).copied().unwrap_or(round);
+            }
+
+            mentions.push(Mention {
+                // The computed labels that a loop writes from above go round by round.
+                literal: view.loop_above(conjunct).unwrap_or(literal),
+                reference: copied_by.unwrap_or_else(|| view.first_reference(conjunct)),
+                round,
+                clauses: view.clauses_around(conjunct),
+                decl,
+                field: index,
+                is_first_round: view.is_first_round(conjunct),
+            });
+        }
+    }
+
+    mentions.sort_unstable();
+    for literal in mentions.chunk_by_mut(|a, b| a.literal == b.literal) {
+        if literal[0].round != literal[literal.len() - 1].round {
+            assign_to_rounds(literal);
+        }
+    }
+}
+
+/// Returns the declarations of a field. One that several references bring counts only for the first
+/// of them.
+fn declarations(ev: &Evaluator, v: VId, field: VId) -> SmallVec<[(DId, &Conjunct); 4]> {
+    let mut all = SmallVec::<[_; 4]>::new();
+    for conjunct in ev.conjuncts(field) {
+        if let Item::Decl(decl) = conjunct.item
+            && !matches!(ev.program.decl(decl), Decl::Pattern { .. })
+        {
+            all.push((decl, conjunct));
+        }
+    }
+    if all.len() < 2 {
+        return all;
+    }
+
+    let reference = |conjunct| ev.view().first_reference(conjunct);
+    all.sort_by_key(|(decl, _)| *decl);
+    let mut kept = SmallVec::new();
+    for copies in all.chunk_by_mut(|a, b| a.0 == b.0) {
+        if let [only] = copies {
+            kept.push(*only);
+            continue;
+        }
+        if copies
+            .iter()
+            .any(|it| reference(it.1) != reference(copies[0].1))
+        {
+            copies.sort_by_cached_key(|(_, conjunct)| ev.arrival(v, conjunct));
+        }
+
+        let first = reference(copies[0].1);
+        let mut rounds = FxHashSet::default();
+        kept.extend(copies.iter().copied().filter(|(_, conjunct)| {
+            reference(conjunct) == first && rounds.insert(ev.view().frame(conjunct.env).key)
+        }));
+    }
+    kept
+}
+
+/// Gives the fields of a computed label to the rounds of its loop, in the order of the struct.
+fn assign_to_rounds(literal: &mut [Mention]) {
+    let mut fields = Vec::from_iter(literal.iter().map(|it| (it.decl, it.field)));
+    fields.sort_unstable();
+
+    literal.sort_by_key(|mention| mention.decl);
+    for (mention, (_, field)) in literal.iter_mut().zip(fields) {
+        mention.field = field;
+    }
+    literal.sort_unstable();
+}
