@@ -203,8 +203,6 @@ pub(crate) struct Progress {
     pub(crate) is_fed: bool,
     /// True if the fields may not have come in the order of a loop, and printing depends on that.
     pub(crate) needs_sorting: bool,
-    /// True if a clause has yielded nothing. Its labels still give a computed field its place.
-    pub(crate) has_empty_clause: bool,
     pub(crate) has_computed_label: bool,
     pub(crate) error: ErrId,
     pub(crate) open_choices: u32,

@@ -15,13 +15,11 @@ impl Evaluator {
     pub(super) fn run_clause(&mut self, v: VId, clause: Conjunct, c: CId) -> Result<(), ErrId> {
         let at = self.program.comprehension(c).body;
         let rounds = self.rounds(c, clause.env)?;
-        self.so_far_mut(v).has_empty_clause |= rounds.is_empty();
-        let is_nested = matches!(self.frames[clause.info.place].turn, Turn::Round(_));
-        let place = if is_nested {
-            self.after_reads(clause.info, at).place
-        } else {
-            clause.info.place
-        };
+        if rounds.is_empty() {
+            self.note_empty_clause(v, clause.info.place, at);
+        }
+
+        let place = self.place_of_rounds(clause.info, c);
         for (number, (body, env)) in rounds.into_iter().enumerate() {
             let mut round = self.embedding(
                 Conjunct {

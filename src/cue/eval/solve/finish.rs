@@ -208,7 +208,8 @@ impl Evaluator {
             return Wait::NONE;
         }
         let so_far = self.so_far(v);
-        if so_far.needs_sorting || so_far.has_empty_clause && so_far.has_computed_label {
+        if so_far.needs_sorting || so_far.has_computed_label && !self.announced_labels(v).is_empty()
+        {
             self.sort_fields(v);
         }
         let is_decided = own.err().is_none();

@@ -251,7 +251,10 @@ impl Evaluator {
     }
 
     fn lookup(&mut self, v: VId, label: Label, x: XId) -> Result<VId, ErrId> {
-        self.reg.reads_own |= v == self.reg.vertex;
+        if v == self.reg.vertex {
+            self.reg.reads_own = true;
+            self.reg.own_label.get_or_insert(label);
+        }
         self.refresher().note_read(v);
         if let Some(field) = self.member(v, label) {
             return Ok(field);

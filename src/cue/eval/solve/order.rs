@@ -6,15 +6,15 @@
 //! label or an embedding that reads its own struct comes last, and several of them come in reverse.
 //! That is how `cue` orders them, and the order of a list is data.
 
+mod clauses;
+
 use std::cmp::Reverse;
 
-use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
 use crate::eval::model::history::{Place, PlaceId, Turn};
 use crate::eval::model::kind::Kind;
-use crate::eval::model::label::Label;
 use crate::eval::model::program::{DId, Decl, Expr, Op, XId};
 use crate::eval::model::vertex::{CloseInfo, Conjunct, Item, VId};
 
@@ -74,6 +74,8 @@ struct Delay {
     /// The number of steps that have to run one after another. Those before a reversal count
     /// downwards.
     steps: i32,
+    /// True below a clause that adds to the field which it reads.
+    is_held_back: bool,
     /// True for a pattern that has to wait for the first declaration of its field.
     follows_field: bool,
 }
@@ -179,32 +181,6 @@ impl Evaluator {
         self.vertices[v].body_mut().is_sorted = true;
     }
 
-    /// Returns the fixed labels in the clauses of a struct, whether these yield anything or not.
-    fn announced_labels(&self, v: VId) -> FxHashMap<Label, Vec<(PlaceId, XId)>> {
-        let mut found: FxHashMap<Label, Vec<(PlaceId, XId)>> = FxHashMap::default();
-        let literals = self.vertices[v].literals().iter();
-        let mut left: Vec<_> = literals
-            .map(|literal| (literal.info.place, literal.x, false))
-            .collect();
-        while let Some((place, x, is_body)) = left.pop() {
-            let Expr::Struct(literal) = self.program.expr(x) else {
-                continue;
-            };
-            for d in self.program.struct_decls(literal) {
-                match self.program.decl(*d) {
-                    Decl::Comprehension(c) => {
-                        left.push((place, self.program.comprehension(c).body, true))
-                    }
-                    Decl::Field { label, value, .. } if is_body => {
-                        found.entry(label).or_default().push((place, value))
-                    }
-                    _ => {}
-                }
-            }
-        }
-        found
-    }
-
     fn postponed_reference(&self, v: VId) -> Option<Postponed> {
         let reference = self.leading_reference(v)?;
         let literals = self.vertices[v].literals().iter();
@@ -294,7 +270,7 @@ impl Evaluator {
             match turn.turn {
                 Turn::Field if inner.is_some() && !self.spells_out(turn.at, inner) => break,
                 Turn::Field => levels += 1,
-                Turn::OwnRead => {}
+                Turn::OwnRead => announcement = announcement.map(|(_, levels)| (turn.up, levels)),
                 Turn::Round(_) => announcement = Some((turn.up, levels - 1)),
                 Turn::Alternative(_) if levels > 1 => {
                     announcement = announcement.filter(|(_, levels)| *levels == 0);
@@ -378,6 +354,7 @@ impl Evaluator {
         let mut is_in_earlier_struct = false;
         let mut evaluated_until = None;
         let mut is_evaluated = false;
+        let mut is_held_back = false;
         for place in turns.into_iter().rev() {
             match place.turn {
                 // Only the first such read in a struct counts, and that of a clause changes
@@ -397,12 +374,15 @@ impl Evaluator {
                 Turn::Field | Turn::Computed | Turn::Pattern => {
                     delay.steps += i32::from(place.turn != Turn::Field);
                     rank.delays.push(std::mem::take(&mut delay));
+                    delay.is_held_back = is_held_back;
                     has_read_own = false;
                     evaluated_until = None;
                     is_evaluated = false;
                 }
                 Turn::Alternative(number) => delay.alternatives = number,
                 Turn::Round(number) => {
+                    is_held_back |=
+                        delay.is_reversed && self.frames[place.up].turn == Turn::OwnRead;
                     delay.steps += 1;
                     rank.way
                         .extend([Fork::at(place.at), Fork::Forwards(number.into())]);

@@ -4,6 +4,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::eval::model::error::ErrId;
 use crate::eval::model::key::Key;
+use crate::eval::model::label::Label;
 use crate::eval::model::program::XId;
 use crate::eval::model::vertex::{EnvId, RefId, TId, VId};
 use crate::eval::model::work::Wait;
@@ -26,6 +27,8 @@ pub(crate) struct Registers {
     pub(crate) wait: Wait,
     /// True once the step has read a field or a `let` of its own vertex.
     pub(crate) reads_own: bool,
+    /// The first of those fields.
+    pub(crate) own_label: Option<Label>,
 }
 
 impl Registers {
@@ -38,6 +41,7 @@ impl Registers {
             errs: ErrId::NONE,
             wait: Wait::NONE,
             reads_own: false,
+            own_label: None,
         }
     }
 }

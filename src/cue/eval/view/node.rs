@@ -180,12 +180,29 @@ impl<'e> Node<'e> {
 }
 
 impl View<'_> {
-    /// For a field with a computed label, returns the body of the loop that spells out the way to
-    /// it.
-    pub(crate) fn loop_above(&self, conjunct: &Conjunct) -> Option<SId> {
+    /// Returns the expressions through which a reference has brought literals to a vertex.
+    pub(crate) fn copied_by(&self, v: VId, reference: XId) -> Vec<XId> {
+        let literals = self.ev.vertices[v].literals().iter();
+        let turns = literals.flat_map(|it| self.ev.frames.turns(it.info.place));
+        let mut copied = Vec::from_iter(turns.filter_map(|place| match place.turn {
+            Turn::Copy(_, x) if place.at == reference => Some(x),
+            _ => None,
+        }));
+        copied.dedup();
+        copied
+    }
+
+    /// Returns true if the way to a conjunct has this turn, here or further up.
+    pub(crate) fn has_turn(&self, conjunct: &Conjunct, turn: Turn) -> bool {
         let mut turns = self.ev.frames.turns(conjunct.info.place);
-        turns.next().filter(|own| own.turn == Turn::Computed)?;
+        turns.any(|place| place.turn == turn)
+    }
+
+    /// For the only field of a literal, returns the body of the loop that spells out the way to it.
+    pub(crate) fn loop_above(&self, conjunct: &Conjunct) -> Option<SId> {
+        let turns = self.ev.frames.turns(conjunct.info.place);
         let round = turns
+            .skip(1)
             .find(|place| !matches!(place.turn, Turn::Field | Turn::OwnRead))
             .filter(|place| matches!(place.turn, Turn::Round(_)))?;
         let siblings = |d| self.ev.program.struct_decls(self.ev.program.decl_struct(d));
@@ -223,12 +240,6 @@ impl View<'_> {
         turns
             .take_while(|place| matches!(place.turn, Turn::Round(_)))
             .count()
-    }
-
-    /// Returns true for a declaration in the body of a clause, in the first round of that clause.
-    pub(crate) fn is_first_round(&self, conjunct: &Conjunct) -> bool {
-        let frames = &self.ev.frames;
-        frames[frames[conjunct.info.place].up].turn == Turn::Round(0)
     }
 
     /// Returns the outermost reference through which a conjunct came. It is 0 in a recursion.

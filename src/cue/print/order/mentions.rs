@@ -4,6 +4,7 @@ use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
+use crate::eval::model::history::Turn;
 use crate::eval::model::program::{DId, Decl, SId, XId};
 use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 
@@ -19,8 +20,6 @@ pub(super) struct Mention {
     pub(super) decl: DId,
     /// The index of the field.
     pub(super) field: usize,
-    /// True if the literal is the body of a clause, in its first round.
-    pub(super) is_first_round: bool,
 }
 
 /// Fills `mentions` with the declarations of the fields of `v`, sorted.
@@ -34,6 +33,14 @@ pub(super) fn find(
     let view = ev.view();
     let mut frames = None;
     mentions.clear();
+    let loops = loops_with_computed_labels(ev, fields);
+    let loop_above = |conjunct| {
+        if loops.is_empty() {
+            return None;
+        }
+        view.loop_above(conjunct)
+            .filter(|body| loops.contains(body))
+    };
     for (index, field) in fields.iter().enumerate() {
         for (decl, conjunct) in declarations(ev, v, *field) {
             let literal = ev.program.decl_struct(decl);
@@ -47,14 +54,12 @@ pub(super) fn find(
             }
 
             mentions.push(Mention {
-                // The computed labels that a loop writes from above go round by round.
-                literal: view.loop_above(conjunct).unwrap_or(literal),
+                literal: loop_above(conjunct).unwrap_or(literal),
                 reference: copied_by.unwrap_or_else(|| view.first_reference(conjunct)),
                 round,
                 clauses: view.clauses_around(conjunct),
                 decl,
                 field: index,
-                is_first_round: view.is_first_round(conjunct),
             });
         }
     }
@@ -65,6 +70,20 @@ pub(super) fn find(
             assign_to_rounds(literal);
         }
     }
+}
+
+/// Returns the bodies of the loops that write computed labels from above. All that such a loop
+/// writes goes round by round.
+fn loops_with_computed_labels(ev: &Evaluator, fields: &[VId]) -> FxHashSet<SId> {
+    let is_computed = |it: &&Conjunct| match it.item {
+        Item::Decl(d) => matches!(ev.program.decl(d), Decl::Dynamic { .. }),
+        _ => false,
+    };
+    let conjuncts = fields.iter().flat_map(|it| ev.conjuncts(*it));
+    conjuncts
+        .filter(is_computed)
+        .filter_map(|it| ev.view().loop_above(it))
+        .collect()
 }
 
 /// Returns the declarations of a field. One that several references bring counts only for the first
@@ -94,7 +113,15 @@ fn declarations(ev: &Evaluator, v: VId, field: VId) -> SmallVec<[(DId, &Conjunct
             .iter()
             .any(|it| reference(it.1) != reference(copies[0].1))
         {
-            copies.sort_by_cached_key(|(_, conjunct)| ev.arrival(v, conjunct));
+            // A pattern has to wait for a computed label.
+            let view = ev.view();
+            let is_computed = copies.iter().any(|it| view.has_turn(it.1, Turn::Computed));
+            copies.sort_by_cached_key(|(_, it)| {
+                (
+                    is_computed && view.has_turn(it, Turn::Pattern),
+                    ev.arrival(v, it),
+                )
+            });
         }
 
         let first = reference(copies[0].1);

@@ -1,6 +1,6 @@
 //! Groups the declarations of a struct by their literals, and sorts those by position.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use super::Around;
@@ -28,6 +28,7 @@ pub(super) struct Literals<'e> {
     ev: &'e Evaluator,
     all: &'e [StructInfo],
     places: Places,
+    repeated: Vec<SId>,
     operands: SmallVec<[Operand; 4]>,
 }
 
@@ -47,6 +48,7 @@ impl<'e> Literals<'e> {
         Self {
             ev,
             all: ev.structs(around.literals),
+            repeated: ev.repeated_literals(around.literals),
             places,
             operands: joined_operands(ev, around),
         }
@@ -106,18 +108,15 @@ impl<'e> Literals<'e> {
         let is_computed = mentions
             .iter()
             .any(|it| matches!(program.decl(it.decl), Decl::Dynamic { .. }));
-        // The body of a clause is repeated only by that clause, and not by a loop around it.
-        let is_repeated =
-            mentions[0].round != end.round && !mentions.iter().all(|it| it.is_first_round);
         Row {
             mentions,
             pos: positions
                 .into_iter()
                 .find(|pos| pos.is_valid())
                 .unwrap_or(Pos::NONE),
-            is_joined: is_repeated && !is_computed
+            is_joined: self.is_repeated(last.literal) && !is_computed
                 || self.has_operand(Operand::Literal(program.decl_struct(last.decl)))
-                || self.has_operand(Operand::Other(program.pos(last.reference))),
+                || self.has_operand(Operand::Reference(program.pos(last.reference))),
             is_computed,
         }
     }
@@ -128,11 +127,15 @@ impl<'e> Literals<'e> {
         Row {
             mentions: &[],
             pos,
-            is_joined: literal.repeats > 0
+            is_joined: self.is_repeated(literal.lit)
                 || self.has_operand(Operand::Literal(literal.lit))
-                || self.has_operand(Operand::Other(pos)),
+                || self.has_operand(Operand::Reference(pos)),
             is_computed: false,
         }
+    }
+
+    fn is_repeated(&self, literal: SId) -> bool {
+        self.repeated.binary_search(&literal).is_ok()
     }
 
     fn has_operand(&self, operand: Operand) -> bool {
@@ -215,7 +218,7 @@ fn embedded(ev: &Evaluator, literal: SId) -> impl Iterator<Item = XId> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Operand {
     Literal(SId),
-    Other(Pos),
+    Reference(Pos),
 }
 
 /// Returns the operands of `&` in the declarations of a value, sorted.
@@ -225,6 +228,7 @@ fn joined_operands(ev: &Evaluator, around: Around) -> SmallVec<[Operand; 4]> {
         .map(|conjunct| (ev.program.conjunct_expr(conjunct), false))
         .collect();
     let mut operands: SmallVec<[Operand; 4]> = SmallVec::new();
+    let mut calls = FxHashSet::default();
     while let Some((x, is_operand)) = left.pop() {
         match ev.program.expr(x) {
             Expr::Binary(Op::And, a, b) => left.extend([(a, true), (b, true)]),
@@ -232,11 +236,15 @@ fn joined_operands(ev: &Evaluator, around: Around) -> SmallVec<[Operand; 4]> {
                 operands.extend(is_operand.then_some(Operand::Literal(literal)));
                 left.extend(embedded(ev, literal).map(|x| (x, false)));
             }
-            Expr::Call(_, arguments) => {
-                left.extend(ev.program.arg_list(arguments).iter().map(|x| (*x, false)));
+            // The argument of `close` counts as if it were written here.
+            Expr::Call(_, arguments) if calls.insert(x) => {
+                if let [argument] = *ev.program.arg_list(arguments) {
+                    let copied = ev.view().copied_by(around.literals, argument);
+                    left.extend(copied.into_iter().map(|x| (x, false)));
+                }
             }
-            _ if is_operand && ev.program.pos(x).is_valid() => {
-                operands.push(Operand::Other(ev.program.pos(x)))
+            _ if is_operand && ev.program.is_reference(x) && ev.program.pos(x).is_valid() => {
+                operands.push(Operand::Reference(ev.program.pos(x)))
             }
             _ => {}
         }
