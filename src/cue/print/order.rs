@@ -75,7 +75,7 @@ impl Orders {
             .iter()
             .copied()
             .partition(|arc| ev.label(*arc).is_int());
-        if fields.len() < 2 {
+        if fields.len() < 2 || mentions::are_as_written(ev, &fields) {
             arcs.extend(fields);
             return arcs;
         }

@@ -213,8 +213,8 @@ pub(crate) struct Body {
     pub(crate) operands: ThinVec<VId>,
     /// The literals at or above the vertex that a definition closes by being embedded in them.
     pub(crate) closed_hosts: ThinVec<Key>,
-    /// The places and bodies of the clauses that have yielded nothing.
-    pub(crate) empty_clauses: ThinVec<(PlaceId, XId)>,
+    /// The places and bodies of the clauses that spell out structs further down.
+    pub(crate) deep_clauses: ThinVec<(PlaceId, XId)>,
     /// The seals that a validator lifts, here and below.
     pub(crate) lifted: ThinVec<Key>,
     /// The number of literals from which `closed_hosts` was worked out.

@@ -336,8 +336,8 @@ impl Evaluator {
     ) -> Vec<(VId, bool)> {
         let has_several_choices = !search.first_equal.is_empty();
         let trials = survivors.iter().map(|survivor| survivor.trial);
-        let mut distinct =
-            self.merge_equal(trials.zip(defaults::find(survivors)).collect(), search);
+        let are_defaults = defaults::find(survivors, &self.vertices.work(v).choices);
+        let mut distinct = self.merge_equal(trials.zip(are_defaults).collect(), search);
 
         if has_several_choices
             && distinct.len() > 1

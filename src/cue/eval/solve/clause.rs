@@ -15,10 +15,6 @@ impl Evaluator {
     pub(super) fn run_clause(&mut self, v: VId, clause: Conjunct, c: CId) -> Result<(), ErrId> {
         let at = self.program.comprehension(c).body;
         let rounds = self.rounds(c, clause.env)?;
-        if rounds.is_empty() {
-            self.note_empty_clause(v, clause.info.place, at);
-        }
-
         let place = self.place_of_rounds(clause.info, c);
         for (number, (body, env)) in rounds.into_iter().enumerate() {
             let mut round = self.embedding(

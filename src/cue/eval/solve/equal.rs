@@ -106,7 +106,8 @@ impl Evaluator {
 
     fn same_alternatives(&mut self, a: DisjId, b: DisjId, seen: &mut Pairs) -> bool {
         let [a, b] = [a, b].map(|d| self.values[d].clone());
-        a.defaults == b.defaults
+        // In `{a: *1 | 2} | {a: 1 | 2}`, the second alternative adds nothing.
+        (a.defaults == b.defaults || b.defaults == 0)
             && a.values.len() == b.values.len()
             && a.values
                 .into_iter()

@@ -12,6 +12,7 @@ use crate::eval::model::kind::Code;
 use crate::eval::model::program::Expr;
 use crate::eval::model::vertex::{Conjunct, Literal, RefId, RefNode, Role, VId};
 use crate::eval::model::work::Job;
+use crate::eval::solve::limit;
 use crate::syntax::source::Pos;
 
 impl Evaluator {
@@ -129,6 +130,16 @@ impl Evaluator {
     /// Turns a repeating reference back into a step, if the vertex has been fed since.
     #[inline]
     pub(super) fn unfold(&mut self, v: VId) -> bool {
+        let count = self.vertices.work(v).repeats.len();
+        if count == 0 || self.is_over() {
+            return false;
+        }
+        let literals = self.vertices[v].literals().iter();
+        let visits = literals
+            .flat_map(|it| self.frames.trail(it.info.trail))
+            .count();
+        self.count_looks(v, count * visits * limit::FAR_LOOKS);
+
         let mut repeats = self.vertices.work(v).repeats.iter();
         let Some(index) =
             repeats.position(|(reference, target)| self.may_repeat(v, *reference, *target))

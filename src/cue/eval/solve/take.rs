@@ -185,11 +185,11 @@ impl Evaluator {
                     self.put_off(v, Job::Label(d), own.part(key));
                 }
                 Decl::Pattern { filter, .. } => self.take_pattern(v, own.part(filter), d),
-                Decl::Comprehension(c) => self.put_off(
-                    v,
-                    Job::Clause(c),
-                    inner.part(self.program.comprehension(c).body),
-                ),
+                Decl::Comprehension(c) => {
+                    let body = self.program.comprehension(c).body;
+                    self.note_clause(v, inner.info.place, body);
+                    self.put_off(v, Job::Clause(c), inner.part(body));
+                }
                 Decl::Embed(embedded) => {
                     embeds_value = true;
                     // The place of such a literal in the printed order depends on its last field.

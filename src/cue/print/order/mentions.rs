@@ -22,6 +22,24 @@ pub(super) struct Mention {
     pub(super) field: usize,
 }
 
+/// Returns true if one literal declares each field once, and in this order. Most structs are like
+/// that.
+pub(super) fn are_as_written(ev: &Evaluator, fields: &[VId]) -> bool {
+    let mut before = None;
+    fields.iter().all(|field| match ev.conjuncts(*field) {
+        [
+            Conjunct {
+                item: Item::Decl(decl),
+                env,
+                ..
+            },
+        ] => before
+            .replace((decl, env))
+            .is_none_or(|(earlier, frame)| earlier < decl && frame == env),
+        _ => false,
+    })
+}
+
 /// Fills `mentions` with the declarations of the fields of `v`, sorted.
 pub(super) fn find(
     ev: &Evaluator,

@@ -236,11 +236,12 @@ fn joined_operands(ev: &Evaluator, around: Around) -> SmallVec<[Operand; 4]> {
                 operands.extend(is_operand.then_some(Operand::Literal(literal)));
                 left.extend(embedded(ev, literal).map(|x| (x, false)));
             }
-            // The argument of `close` counts as if it were written here.
+            // A literal in `close` counts as if it were written here.
             Expr::Call(_, arguments) if calls.insert(x) => {
                 if let [argument] = *ev.program.arg_list(arguments) {
                     let copied = ev.view().copied_by(around.literals, argument);
-                    left.extend(copied.into_iter().map(|x| (x, false)));
+                    let is_literal = |x: &XId| matches!(ev.program.expr(*x), Expr::Struct(_));
+                    left.extend(copied.into_iter().filter(is_literal).map(|x| (x, false)));
                 }
             }
             _ if is_operand && ev.program.is_reference(x) && ev.program.pos(x).is_valid() => {

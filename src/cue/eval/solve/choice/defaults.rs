@@ -1,11 +1,14 @@
 //! Works out the defaults from the survivors (rule 9). A choice whose marked alternatives have all
 //! failed counts as unmarked.
 
+use std::cmp::Reverse;
+
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use super::trials::Survivor;
 use crate::eval::model::key::Key;
+use crate::eval::model::work::Choice;
 
 /// The pick of one alternative.
 #[derive(Clone, Copy, PartialEq)]
@@ -50,8 +53,8 @@ pub(super) fn add_ways(ways: &mut SmallVec<[Way; 1]>, more: SmallVec<[Way; 1]>) 
     }
 }
 
-/// Returns for each survivor whether it is a default.
-pub(super) fn find(survivors: &[Survivor]) -> Vec<bool> {
+/// Returns for each survivor whether it is a default. `choices` are those of the owner.
+pub(super) fn find(survivors: &[Survivor], choices: &[Choice]) -> Vec<bool> {
     let mut votes = Votes::new(survivors, &[]);
     let found = select(survivors, |way| votes.within(way, Key::NONE) == Some(true));
 
@@ -59,7 +62,20 @@ pub(super) fn find(survivors: &[Survivor]) -> Vec<bool> {
     if found.contains(&true) || !all_ways(survivors).flatten().any(is_inherited) {
         return found;
     }
-    select(survivors, |way| votes.in_turn(way))
+    let positions = FxHashMap::from_iter(choices.iter().map(|it| it.key).zip(0..));
+    select(survivors, |way| {
+        votes.in_turn(&as_they_came(way, &positions))
+    })
+}
+
+/// Sorts a way by the positions of its outermost choices, which trials may make in another order.
+fn as_they_came(way: &Way, positions: &FxHashMap<Key, usize>) -> Way {
+    let mut groups = Vec::from_iter(way.split_inclusive(|it| it.around == Key::NONE));
+    groups.sort_by_key(|group| {
+        let position = group.last().and_then(|it| positions.get(&it.choice));
+        Reverse(position.copied().unwrap_or(usize::MAX))
+    });
+    groups.concat().into()
 }
 
 fn select(survivors: &[Survivor], mut takes_defaults: impl FnMut(&Way) -> bool) -> Vec<bool> {

@@ -10,6 +10,7 @@ use super::trials::Search;
 
 use crate::eval::Evaluator;
 use crate::eval::model::key::Key;
+use crate::eval::model::kind::Kind;
 use crate::eval::model::vertex::VId;
 use crate::eval::model::work::Choice;
 
@@ -48,7 +49,10 @@ struct Branch {
 /// A walk over trials that have all been made before.
 struct Walk<'a> {
     ev: &'a mut Evaluator,
-    first_equal: &'a FxHashMap<VId, VId>,
+    search: &'a Search,
+    /// True once a closed struct that fails has stood for another. `cue` may then allow fields that
+    /// a definition does not have, so the walk can't tell its default.
+    is_in_doubt: bool,
 }
 
 impl Evaluator {
@@ -67,7 +71,8 @@ impl Evaluator {
         };
         let mut walk = Walk {
             ev: self,
-            first_equal: &search.first_equal,
+            search,
+            is_in_doubt: false,
         };
 
         let mut ends = walk.ends(start, Key::NONE);
@@ -75,7 +80,7 @@ impl Evaluator {
             ends.retain(|end| end.vote == Vote::For);
         }
         match ends[..] {
-            [only] => Some(only.trial),
+            [only] if !walk.is_in_doubt => Some(only.trial),
             _ => None,
         }
     }
@@ -119,7 +124,7 @@ impl Walk<'_> {
 
         let mut branches = Vec::new();
         for (index, trial) in trials.iter().enumerate() {
-            let Some(&trial) = self.first_equal.get(trial) else {
+            let Some(&trial) = self.search.first_equal.get(trial) else {
                 continue;
             };
 
@@ -151,11 +156,28 @@ impl Walk<'_> {
             let position = *positions.entry(key).or_insert(distinct.len());
             if position == distinct.len() {
                 distinct.push(candidate);
-            } else if candidate.vote == Vote::For {
-                distinct[position].vote = Vote::For;
+                continue;
             }
+
+            let first = &mut distinct[position];
+            if candidate.vote == Vote::For {
+                first.vote = Vote::For;
+            }
+            self.is_in_doubt |=
+                first.trial != candidate.trial && self.may_fail_by_closedness(first.trial);
         }
         distinct
+    }
+
+    fn may_fail_by_closedness(&self, trial: VId) -> bool {
+        let vertex = &self.ev.vertices[trial];
+        let mut marks = vertex
+            .literals()
+            .iter()
+            .map(|it| self.ev.frames[it.info.marks]);
+        vertex.kind == Kind::STRUCT
+            && self.search.dead_ends.contains(&trial)
+            && marks.any(|it| it.has_seal)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its
 //! owner and the picks so far. Nothing is undone.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use super::FEW_CHOICES;
@@ -47,7 +47,7 @@ pub(super) struct Search {
     /// For each trial that has not failed, the first with the same value.
     pub(super) first_equal: FxHashMap<VId, VId>,
     /// The trials for which all further picks have failed.
-    pub(super) dead_ends: Vec<VId>,
+    pub(super) dead_ends: FxHashSet<VId>,
     /// The first trial that has reached each state, and the survivors below it.
     reached: FxHashMap<Key, (VId, Vec<Survivor>)>,
 }
@@ -223,13 +223,13 @@ impl Evaluator {
         let survivors = self.survivors(trial, search);
         search.first_equal.insert(trial, trial);
         if survivors.is_empty() {
-            search.dead_ends.push(trial);
+            search.dead_ends.insert(trial);
         }
         search.reached.insert(state, (trial, survivors.clone()));
         survivors
     }
 
-    /// Like [`Self::early_error`], but also looks into the fields that are made of literals alone.
+    /// Like [`Self::early_error`], but also looks into the fields that are made of plain structs.
     pub(super) fn has_deep_conflict(&mut self, v: VId) -> bool {
         if self.early_error(v).is_some() {
             return true;
@@ -239,7 +239,7 @@ impl Evaluator {
             let is_literal = |it: &Conjunct| match self.program.expr(self.program.conjunct_expr(it))
             {
                 Expr::Struct(literal) => !self.program.struct_lit(literal).embeds,
-                other => matches!(other, Expr::List(_)),
+                _ => false,
             };
             let conjuncts = self.conjuncts(field);
             if self.arc_type(field) == ArcType::Optional

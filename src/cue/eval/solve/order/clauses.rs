@@ -10,11 +10,11 @@ use crate::eval::model::notes::Part;
 use crate::eval::model::program::{CId, Clause, Decl, Expr, SId, XId};
 use crate::eval::model::vertex::{CloseInfo, Literal, Role, VId};
 
-/// The most empty clauses of one struct that announce labels. Each struct below has to look at
-/// them.
-const MAX_EMPTY_CLAUSES: usize = 256;
+/// The most clauses of one struct that announce labels further down. Each struct there has to look
+/// at them.
+const MAX_DEEP_CLAUSES: usize = 256;
 
-/// The places and values of declarations that were never made, by label.
+/// The places and values of the declarations in clauses, by label.
 type Announced = FxHashMap<Label, Vec<(PlaceId, XId)>>;
 
 impl Evaluator {
@@ -39,40 +39,62 @@ impl Evaluator {
         }
     }
 
-    /// Remembers a clause that has yielded nothing, because it still announces its labels.
-    pub(crate) fn note_empty_clause(&mut self, v: VId, place: PlaceId, body: XId) {
-        let known = &mut self.vertices[v].body_mut().empty_clauses;
-        if known.len() < MAX_EMPTY_CLAUSES && known.iter().all(|(_, other)| *other != body) {
+    /// Remembers a clause if it may announce labels to a struct below `v`.
+    pub(crate) fn note_clause(&mut self, v: VId, place: PlaceId, body: XId) {
+        let is_deep = self.decls_of(body).any(|decl| match decl {
+            Decl::Field { value, .. } => matches!(self.program.expr(value), Expr::Struct(_)),
+            _ => matches!(decl, Decl::Comprehension(_)),
+        });
+
+        let known = &mut self.vertices[v].body_mut().deep_clauses;
+        if is_deep && known.len() < MAX_DEEP_CLAUSES && known.iter().all(|it| it.1 != body) {
             known.push((place, body));
         }
     }
 
-    /// Returns what the empty clauses in a struct, and above it, would have declared in it.
+    /// Returns the fixed labels that the clauses in a struct, and above it, spell out for it. It
+    /// does not matter whether they have run, or yield anything.
     pub(crate) fn announced_labels(&mut self, v: VId) -> Announced {
         let mut found = Announced::default();
-        let mut path = SmallVec::<[Label; 8]>::new();
-        let mut above = v;
-        loop {
-            let clauses = self.vertices[above]
-                .body()
-                .map(|it| it.empty_clauses.clone());
-            for (clause, body) in clauses.into_iter().flatten() {
-                self.count_looks(v, 1);
-                for (label, value) in self.declared_at(body, &path) {
-                    let mut place = self.frames.add_place(clause, body, Turn::Round(0));
-                    for _ in 0..=path.len() {
-                        place = self.frames.add_place(place, XId::NONE, Turn::Field);
-                    }
-                    found.entry(label).or_default().push((place, value));
+        for literal in self.vertices[v].literals() {
+            for c in self.clauses_of(literal.x) {
+                for (label, value) in self.declared_at(self.program.comprehension(c).body, &[]) {
+                    found
+                        .entry(label)
+                        .or_default()
+                        .push((literal.info.place, value));
                 }
             }
+        }
 
-            let vertex = &self.vertices[above];
-            if vertex.role != Role::Field {
-                return found;
+        let mut path = SmallVec::<[Label; 8]>::new();
+        let mut above = v;
+        while self.vertices[above].role == Role::Field {
+            path.push(self.label(above));
+            above = self.vertices[above].parent;
+            self.announce_from(above, &path, &mut found);
+        }
+        found
+    }
+
+    fn announce_from(&mut self, above: VId, path: &[Label], found: &mut Announced) {
+        let clauses = self.vertices[above]
+            .body()
+            .map(|it| it.deep_clauses.clone());
+        for (clause, body) in clauses.into_iter().flatten() {
+            self.spend(above, 1);
+            let declared = self.declared_at(body, path);
+            if declared.is_empty() {
+                continue;
             }
-            path.push(vertex.label);
-            above = vertex.parent;
+
+            let mut place = self.frames.add_place(clause, body, Turn::Round(0));
+            for _ in 0..=path.len() {
+                place = self.frames.add_place(place, XId::NONE, Turn::Field);
+            }
+            for (label, value) in declared {
+                found.entry(label).or_default().push((place, value));
+            }
         }
     }
 
@@ -82,11 +104,8 @@ impl Evaluator {
         let mut found = Vec::new();
         let mut left: SmallVec<[_; 4]> = smallvec::smallvec![(x, path)];
         while let Some((x, path)) = left.pop() {
-            let Expr::Struct(literal) = self.program.expr(x) else {
-                continue;
-            };
-            for d in self.program.struct_decls(literal) {
-                match (self.program.decl(*d), path) {
+            for decl in self.decls_of(x) {
+                match (decl, path) {
                     (Decl::Comprehension(c), _) => {
                         left.push((self.program.comprehension(c).body, path))
                     }
@@ -137,11 +156,23 @@ impl Evaluator {
 
     /// Returns true for a struct with an `if`, whose body stands between two repetitions.
     fn has_condition(&self, x: XId) -> bool {
-        let Expr::Struct(literal) = self.program.expr(x) else {
-            return false;
+        self.clauses_of(x)
+            .any(|c| matches!(self.first_clause(c), Clause::If { .. }))
+    }
+
+    /// Returns the declarations of an expression, if it is a struct.
+    fn decls_of(&self, x: XId) -> impl Iterator<Item = Decl> {
+        let decls = match self.program.expr(x) {
+            Expr::Struct(literal) => self.program.struct_decls(literal),
+            _ => &[],
         };
-        self.program.struct_decls(literal).iter().any(|d| {
-            matches!(self.program.decl(*d), Decl::Comprehension(c) if matches!(self.first_clause(c), Clause::If { .. }))
+        decls.iter().map(|d| self.program.decl(*d))
+    }
+
+    fn clauses_of(&self, x: XId) -> impl Iterator<Item = CId> {
+        self.decls_of(x).filter_map(|decl| match decl {
+            Decl::Comprehension(c) => Some(c),
+            _ => None,
         })
     }
 
