@@ -14,6 +14,7 @@ impl Key {
         keys.dedup();
         keys.into_iter().fold(Key::NONE, Key::with)
     }
+
     pub(crate) const NONE: Key = Key(0);
 
     #[inline]

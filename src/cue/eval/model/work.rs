@@ -74,6 +74,8 @@ pub(crate) struct Step {
     pub(crate) state: State,
     /// True once it has been put back with an unknown.
     pub(crate) was_unknown: bool,
+    /// The number of times that it has been put back.
+    pub(crate) retries: u32,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -302,6 +302,7 @@ impl Evaluator {
                 read => read?,
             },
         }
+
         // Only the field that is named knows that its value is printed as a copy.
         if func.name == "Marshal" && self.program.is_reference(x) {
             let named = self.resolve(x, env)?;

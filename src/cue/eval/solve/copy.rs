@@ -54,7 +54,7 @@ impl Evaluator {
         }
         if repeats && !self.may_repeat(v, conjunct, key) {
             self.reads.order_matters = true;
-            self.vertices.work_mut(v).repeats.push((conjunct, key));
+            self.note_repeat(v, conjunct, key);
             return Ok(());
         }
         if !repeats && self.share(v, conjunct, target) {
@@ -315,6 +315,7 @@ impl Evaluator {
         } else {
             self.vertices[target].prints_as_copy
         };
+
         if parts > 1 {
             let steps = self.vertices.work_mut(v).steps.iter_mut();
             for repetition in steps.filter(|step| step.state == State::Ready) {

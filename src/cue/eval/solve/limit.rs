@@ -43,6 +43,9 @@ pub(crate) const PART_BYTES: u64 = 200;
 /// The most levels above a recursive call. Each call adds two or three.
 const MAX_CALL_DEPTH: usize = 5_000;
 
+/// The most retries of one step, beside one for each vertex that it could have waited for.
+const MAX_RETRIES: u64 = 50_000;
+
 /// The stack grows when fewer bytes than this are left.
 const LOW_STACK: usize = 256 << 10;
 
@@ -178,6 +181,21 @@ impl Meter<'_> {
         if depth > MAX_CALL_DEPTH {
             let template = "structural cycle: calls are nested more than {} levels deep";
             self.exceed(v, template, MAX_CALL_DEPTH as u64);
+        }
+    }
+
+    /// Counts that a step is put back. Steps that all wait for each other are tried in every order.
+    pub(super) fn count_retry(&mut self, v: VId, index: usize) {
+        let most = MAX_RETRIES + self.ev.vertices.len() as u64;
+        let step = &mut self.ev.vertices.work_mut(v).steps[index];
+        step.retries += 1;
+
+        if u64::from(step.retries) > most {
+            self.exceed(
+                v,
+                "a cycle of references is tried more than {} times",
+                MAX_RETRIES,
+            );
         }
     }
 

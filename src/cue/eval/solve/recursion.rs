@@ -12,7 +12,6 @@ use crate::eval::model::kind::Code;
 use crate::eval::model::program::Expr;
 use crate::eval::model::vertex::{Conjunct, Literal, RefId, RefNode, Role, VId};
 use crate::eval::model::work::Job;
-use crate::eval::solve::limit;
 use crate::syntax::source::Pos;
 
 impl Evaluator {
@@ -127,19 +126,19 @@ impl Evaluator {
         self.so_far(v).is_fed || self.vertices[v].literals().iter().any(is_fresh)
     }
 
+    /// Keeps a repeating reference until the vertex is fed. A step that was put back brings it
+    /// again.
+    pub(super) fn note_repeat(&mut self, v: VId, reference: Conjunct, target: Key) {
+        self.count_looks(v, self.vertices.work(v).repeats.len());
+        let repeats = &mut self.vertices.work_mut(v).repeats;
+        if !repeats.contains(&(reference, target)) {
+            repeats.push((reference, target));
+        }
+    }
+
     /// Turns a repeating reference back into a step, if the vertex has been fed since.
     #[inline]
     pub(super) fn unfold(&mut self, v: VId) -> bool {
-        let count = self.vertices.work(v).repeats.len();
-        if count == 0 || self.is_over() {
-            return false;
-        }
-        let literals = self.vertices[v].literals().iter();
-        let visits = literals
-            .flat_map(|it| self.frames.trail(it.info.trail))
-            .count();
-        self.count_looks(v, count * visits * limit::FAR_LOOKS);
-
         let mut repeats = self.vertices.work(v).repeats.iter();
         let Some(index) =
             repeats.position(|(reference, target)| self.may_repeat(v, *reference, *target))

@@ -53,6 +53,7 @@ impl Evaluator {
             shape,
             state: State::Ready,
             was_unknown: false,
+            retries: 0,
         });
     }
 
@@ -360,6 +361,7 @@ impl Evaluator {
         if wait.is_some() && !self.is_over() && (error.is_some() || job == Job::Reference) {
             self.reads.order_matters = true;
             self.vertices.work_mut(v).steps[index].was_unknown |= self.is_unknown(error);
+            self.meter().count_retry(v, index);
             if !error.is_some() && self.open_steps(v).len() > FEW_STEPS / 2 {
                 wait = self.stack.until_outermost_of(v, wait);
             }

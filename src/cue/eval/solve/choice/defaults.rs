@@ -62,6 +62,7 @@ pub(super) fn find(survivors: &[Survivor], choices: &[Choice]) -> Vec<bool> {
     if found.contains(&true) || !all_ways(survivors).flatten().any(is_inherited) {
         return found;
     }
+
     let positions = FxHashMap::from_iter(choices.iter().map(|it| it.key).zip(0..));
     select(survivors, |way| {
         votes.in_turn(&as_they_came(way, &positions))

@@ -53,7 +53,7 @@ pub(super) struct Search {
 }
 
 impl Evaluator {
-    /// Returns the choice that is made next: the first in the innermost alternative.
+    /// Returns the choice that is made next: the first to arrive in the innermost alternative.
     pub(super) fn first_open_choice(&self, v: VId) -> Option<Choice> {
         let choices = &self.vertices.work(v).choices;
         let open = choices.iter().filter(|choice| choice.picked.is_none());

@@ -93,6 +93,12 @@ fn recursive_calls() {
 }
 
 #[test]
+fn retries_of_a_cycle() {
+    let text = r#"{let L = {c | _h, c: a: "k\(a)"}, c: L, _h: V={b: {} & c, V.a}, c: _h}.c"#;
+    assert_fatal(text, |_| {}, "a cycle of references is tried more than");
+}
+
+#[test]
 fn aliases_of_yaml() {
     let lines = chain(r"aNEXT: &aNEXT [*aTHIS, *aTHIS]\n", 20);
     assert_fatal(
