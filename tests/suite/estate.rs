@@ -29,7 +29,7 @@ const HEAD: &str = "package main\n\nimport \"pravo.dev/providers/acme/test\"\n\
 
 /// The provider, which plain `cargo test` builds beside the program. A run of this suite alone does
 /// not, and would test with an older one.
-fn provider() -> PathBuf {
+pub(crate) fn provider() -> PathBuf {
     let built = Path::new(PRAVO).with_file_name("examples/test-provider");
     let changed = |path: &Path| fs::metadata(path).and_then(|about| about.modified()).ok();
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/provider");

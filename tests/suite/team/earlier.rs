@@ -48,6 +48,13 @@ impl Earlier {
             format!("[default]\nendpoint_url = {}\n", server.endpoint()),
         );
 
+        world.write(
+            "plugins/rc",
+            "provider_installation {\n  dev_overrides { \"acme/test\" = \"plugins\" }\n  direct {}\n}\n",
+        );
+        let plugin = world.dir.join("plugins/terraform-provider-test");
+        std::os::unix::fs::symlink(crate::estate::provider(), plugin).unwrap();
+
         let earlier = Self { world, server };
         earlier.ok("init");
         earlier
@@ -58,6 +65,8 @@ impl Earlier {
         command
             .args(line.split(' '))
             .env("PRAVO_CONFIG_DIR", "people/ada")
+            .env("TF_CLI_CONFIG_FILE", "plugins/rc")
+            .env("TEST_PROTOCOL", "6")
             .env("HTTPS_PROXY", self.server.endpoint());
         command.output().unwrap()
     }
@@ -284,4 +293,67 @@ fn an_apply_releases_the_lock_of_terraform_that_an_earlier_job_has_left() {
         "No changes",
     );
     assert_eq!(locks(), 0);
+}
+
+#[test]
+fn earlier_plans_that_move_and_import_apply() {
+    for is_stored in [false, true] {
+        let earlier = Earlier::unpack("3ca7d96-moves");
+        earlier.assert_opens_whole();
+
+        let plans = earlier.printed("plans");
+        let id = plans["plans"][0]["id"].as_str().unwrap();
+        let plan = if is_stored { id } else { "secret.plan" };
+        has(
+            &earlier.ok(&format!("apply {plan}")),
+            "0 added, 0 changed, 0 destroyed",
+        );
+
+        earlier.ok("plan -detailed-exitcode");
+        earlier.ok("state verify");
+    }
+}
+
+#[test]
+fn the_move_and_the_import_of_an_earlier_plan_are_undone_if_it_is_never_applied() {
+    let earlier = Earlier::unpack("3ca7d96-moves");
+    earlier
+        .world
+        .write("main.tf", earlier.world.read("main.before"));
+
+    has(
+        &earlier.ok("apply -auto-approve"),
+        "0 added, 0 changed, 0 destroyed",
+    );
+    assert_eq!(
+        earlier.ok("state list"),
+        "random_id.db\nterraform_data.cache\nterraform_data.chart\nterraform_data.web\n"
+    );
+}
+
+#[test]
+fn an_earlier_digest_of_files_holds_until_they_change() {
+    let earlier = Earlier::unpack("3ca7d96-moves");
+    earlier.ok("apply secret.plan");
+    has(&earlier.ok("plan -minimal-refresh"), "5 not read");
+
+    earlier.world.write("chart/values.yaml", "replicas: 3\n");
+    has(&earlier.ok("plan -minimal-refresh"), "1 refreshed");
+}
+
+#[test]
+fn earlier_sets_of_objects_plan_no_change_and_their_plans_apply() {
+    for (name, flag) in [("3ca7d96-sets-folder", "-var"), ("3ca7d96-sets-cue", "-t")] {
+        let earlier = Earlier::unpack(name);
+        earlier.assert_opens_whole();
+        has(&earlier.ok("plan -detailed-exitcode"), "planned 0 of");
+        earlier.ok("plan -detailed-exitcode -full");
+
+        has(
+            &earlier.ok("apply secret.plan"),
+            "0 added, 1 changed, 0 destroyed",
+        );
+        assert_eq!(earlier.json("output"), earlier.printed("outputs"));
+        earlier.ok(&format!("plan -detailed-exitcode -full {flag} release=2"));
+    }
 }
