@@ -2,6 +2,7 @@
 //!
 //! `tokens` cuts the text, `rewrite` replaces outdated forms, and `layout` chooses the spaces.
 
+mod brackets;
 mod layout;
 mod rewrite;
 mod spacing;

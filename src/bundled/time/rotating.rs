@@ -18,6 +18,43 @@ const ROTATIONS: [&str; 6] = [
     "rotation_rfc3339",
 ];
 
+/// The same attributes by precedence: if several are set, the first decides and the others are
+/// ignored.
+const PERIODS: [(&str, Period); 6] = [
+    ("rotation_years", Period::Months(12)),
+    ("rotation_rfc3339", Period::Until),
+    ("rotation_months", Period::Months(1)),
+    ("rotation_minutes", Period::Nanos(MINUTE)),
+    ("rotation_hours", Period::Nanos(60 * MINUTE)),
+    ("rotation_days", Period::Days),
+];
+
+/// A minute in nanoseconds.
+const MINUTE: i64 = 60_000_000_000;
+
+/// The unit of an attribute that says how long the object lasts.
+#[derive(Clone, Copy)]
+enum Period {
+    Months(i64),
+    Days,
+    Nanos(i64),
+    /// The attribute is the end itself.
+    Until,
+}
+
+impl Period {
+    /// Returns the end of a period that begins at `base`, or `None` if the attribute is not set.
+    fn end(self, base: Moment, object: &Object, name: &str) -> Option<Result<Moment, Fault>> {
+        let count = object.integer(name);
+        Some(match self {
+            Self::Months(unit) => base.plus_date(0, count?.saturating_mul(unit), 0),
+            Self::Days => base.plus_date(0, 0, count?),
+            Self::Nanos(unit) => Ok(base.plus(count?.wrapping_mul(unit))),
+            Self::Until => Ok(Moment::of(object.get(name))?),
+        })
+    }
+}
+
 /// The behaviour.
 pub(super) struct Rotating;
 
@@ -97,29 +134,13 @@ impl Resource for Rotating {
     }
 }
 
-/// Sets when the object is replaced. Of several rotations the last of this order decides, as in
-/// the released plugin: days, hours, minutes, months, a time, years.
+/// Sets when the object is replaced.
 fn rotated(mut object: Object, base: Moment) -> Result<Object, Fault> {
-    let number = |name: &str| object.integer(name);
-    let mut end = base;
-    if let Some(days) = number("rotation_days") {
-        end = base.plus_date(0, 0, days)?;
-    }
-    if let Some(hours) = number("rotation_hours") {
-        end = base.plus(hours.wrapping_mul(3_600_000_000_000));
-    }
-    if let Some(minutes) = number("rotation_minutes") {
-        end = base.plus(minutes.wrapping_mul(60_000_000_000));
-    }
-    if let Some(months) = number("rotation_months") {
-        end = base.plus_date(0, months, 0)?;
-    }
-    if let Some(given) = Moment::of(object.get("rotation_rfc3339")) {
-        end = given;
-    }
-    if let Some(years) = number("rotation_years") {
-        end = base.plus_date(years, 0, 0)?;
-    }
+    let end = PERIODS
+        .iter()
+        .find_map(|(name, period)| period.end(base, &object, name))
+        .unwrap_or(Ok(base))?;
+
     let spelled = base.spelled(object.get("rfc3339"));
     object.set("rfc3339", spelled);
     let spelled = end.spelled(object.get("rotation_rfc3339"));

@@ -9,20 +9,20 @@ use x509_cert::der::asn1::{Any, ObjectIdentifier, SetOfVec};
 use x509_cert::der::{Encode, Tag, Tagged};
 use x509_cert::name::{RdnSequence, RelativeDistinguishedName};
 
-const EMAIL: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.9.1");
+const EMAIL: ObjectIdentifier = oid("1.2.840.113549.1.9.1");
 
 /// The attributes of a name that have a field of their own, in the order in which released plugins
-/// write them: the field, the last part of the identifier below 2.5.4, and the short name.
-const PARTS: [(&str, u8, &str); 9] = [
-    ("country", 6, "C"),
-    ("province", 8, "ST"),
-    ("locality", 7, "L"),
-    ("street_address", 9, "STREET"),
-    ("postal_code", 17, "POSTALCODE"),
-    ("organization", 10, "O"),
-    ("organizational_unit", 11, "OU"),
-    ("common_name", 3, "CN"),
-    ("serial_number", 5, "SERIALNUMBER"),
+/// write them: the field, the object identifier, and the short name.
+const PARTS: [(&str, ObjectIdentifier, &str); 9] = [
+    ("country", oid("2.5.4.6"), "C"),
+    ("province", oid("2.5.4.8"), "ST"),
+    ("locality", oid("2.5.4.7"), "L"),
+    ("street_address", oid("2.5.4.9"), "STREET"),
+    ("postal_code", oid("2.5.4.17"), "POSTALCODE"),
+    ("organization", oid("2.5.4.10"), "O"),
+    ("organizational_unit", oid("2.5.4.11"), "OU"),
+    ("common_name", oid("2.5.4.3"), "CN"),
+    ("serial_number", oid("2.5.4.5"), "SERIALNUMBER"),
 ];
 
 /// The texts of a name by part, and what else it holds.
@@ -85,9 +85,7 @@ impl Parts {
     pub(super) fn of(name: &RdnSequence) -> Self {
         let mut parts = Self::default();
         for attribute in name.0.iter().flat_map(|one| one.0.iter()) {
-            let index = PARTS
-                .iter()
-                .position(|part| part_oid(part.1) == attribute.oid);
+            let index = PARTS.iter().position(|part| part.1 == attribute.oid);
             match (index, text(&attribute.value)) {
                 (Some(index), Some(text)) => {
                     // There is one common name and one serial number; the last counts.
@@ -112,7 +110,7 @@ impl Parts {
         for (part, texts) in PARTS.iter().zip(&self.texts) {
             let mut set = SetOfVec::new();
             for text in texts {
-                let oid = part_oid(part.1);
+                let oid = part.1;
                 let value = text_value(text).map_err(not_made)?;
                 // The same text twice is one member of the set.
                 let _ = set.insert(AttributeTypeAndValue { oid, value });
@@ -126,7 +124,7 @@ impl Parts {
 
     /// Returns the name as people read it: the last part first.
     pub(super) fn shown(&self) -> String {
-        let escaped = |part: &(&str, u8, &str), texts: &Vec<String>| {
+        let escaped = |part: &(&str, ObjectIdentifier, &str), texts: &Vec<String>| {
             let texts = texts
                 .iter()
                 .map(|text| format!("{}={}", part.2, escape(text)));
@@ -145,8 +143,8 @@ impl Parts {
     }
 }
 
-fn part_oid(last: u8) -> ObjectIdentifier {
-    ObjectIdentifier::from_arcs([2, 5, 4, u32::from(last)]).unwrap_or(EMAIL)
+const fn oid(dotted: &str) -> ObjectIdentifier {
+    ObjectIdentifier::new_unwrap(dotted)
 }
 
 fn one(
@@ -188,22 +186,21 @@ fn text(value: &Any) -> Option<String> {
     }
 }
 
+/// Escapes a value as section 2.4 of RFC 4514 says. The released plugin leaves a NUL as it is.
 fn escape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    let last = text.len().saturating_sub(1);
-    for (place, character) in text.char_indices() {
-        let special = match character {
-            ',' | '+' | '"' | '\\' | '<' | '>' | ';' => true,
-            ' ' => place == 0 || place == last,
-            '#' => place == 0,
-            _ => false,
-        };
-        if special {
-            out.push('\\');
-        }
-        out.push(character);
+    // The backslash comes first, so that those which are added stay single.
+    let mut escaped = text.to_owned();
+    for sign in r#"\"+,;<>"#.chars() {
+        escaped = escaped.replace(sign, &format!("\\{sign}"));
     }
-    out
+
+    if escaped.ends_with(' ') {
+        escaped.insert(escaped.len() - 1, '\\');
+    }
+    if escaped.starts_with([' ', '#']) {
+        escaped.insert(0, '\\');
+    }
+    escaped
 }
 
 #[cfg(test)]

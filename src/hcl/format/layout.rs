@@ -1,98 +1,76 @@
 //! Chooses the spaces: the indentation of each line, and the alignment of `=` and of comments
 //! over adjoining lines.
+//!
+//! The file is printed from left to right, in all lines at once. Each pass advances some lines to
+//! a tab stop, and pads them so that their neighbours go on in the same column.
 
+use super::brackets::{balance, indentation};
 use super::spacing::spaced;
 use super::tokens::{Kind, Token};
 use unicode_segmentation::UnicodeSegmentation;
 
-/// The text of a line so far, and the parts that are still to be aligned.
-struct Line {
-    text: String,
-    /// The part from `=` on, if the value ends on this line.
-    value: Option<String>,
-    comment: Option<String>,
+/// Finds the token of a line that is aligned with the lines around it.
+type TabStop = fn(&[Token<'_>]) -> Option<usize>;
+
+/// A line while it is printed.
+struct Line<'a> {
+    printed: String,
+    rest: &'a [Token<'a>],
 }
 
 /// Returns the text of the tokens.
 pub(super) fn print(tokens: &[Token<'_>]) -> String {
-    let mut levels = Levels::default();
-    let lines = tokens.split_inclusive(Token::ends_line);
-    let mut lines = Vec::from_iter(lines.map(|it| Line::new(it, &mut levels)));
+    let rows = tokens.split_inclusive(Token::ends_line);
+    let balances = Vec::from_iter(rows.clone().map(indenting_part).map(balance));
 
-    align(&mut lines, |line| &mut line.value);
-    align(&mut lines, |line| &mut line.comment);
-    lines.into_iter().map(|line| line.text).collect()
-}
-
-impl Line {
-    fn new(tokens: &[Token<'_>], levels: &mut Levels) -> Self {
-        let (code, comment) = match tokens {
-            [code @ .., last] if last.kind == Kind::Comment && !code.is_empty() => {
-                (code, Some(last.text.to_owned()))
-            }
-            _ => (tokens, None),
-        };
-        let equals = code.iter().position(|it| it.is(&["="]));
-        let equals = equals.filter(|at| *at > 0 && nesting(&code[*at..]) == 0);
-        let (head, value) = code.split_at(equals.unwrap_or(code.len()));
-
-        let indentation = if head[0].kind == Kind::LineEnd {
-            0
-        } else {
-            let heredoc = head.iter().position(|it| it.kind == Kind::OpenHeredoc);
-            levels.enter(nesting(&head[..heredoc.unwrap_or(head.len())]))
-        };
-        Self {
-            text: "  ".repeat(indentation) + &spaced(head),
-            value: equals.map(|_| spaced(value)),
-            comment,
-        }
+    let mut lines = Vec::new();
+    for (row, level) in rows.zip(indentation(&balances)) {
+        let is_blank = row[0].kind == Kind::LineEnd;
+        lines.push(Line {
+            printed: "  ".repeat(if is_blank { 0 } else { level }),
+            rest: row,
+        });
     }
+
+    align(&mut lines, equals_sign);
+    align(&mut lines, trailing_comment);
+    String::from_iter(lines.into_iter().map(|it| it.printed + &spaced(it.rest)))
 }
 
-fn nesting(tokens: &[Token<'_>]) -> isize {
-    tokens.iter().map(Token::nesting).sum()
+/// Returns the tokens of a line whose brackets can indent other lines. Those in a heredoc can't,
+/// and neither can those of a value that is complete.
+fn indenting_part<'a>(row: &'a [Token<'a>]) -> &'a [Token<'a>] {
+    let heredoc = row.iter().position(|it| it.kind == Kind::OpenHeredoc);
+    let end = heredoc.into_iter().chain(equals_sign(row)).min();
+    &row[..end.unwrap_or(row.len())]
 }
 
-/// The number of brackets that each level of indentation has open.
-#[derive(Default)]
-struct Levels(Vec<usize>);
-
-impl Levels {
-    /// Returns the level of a line that opens so many brackets more than it closes.
-    fn enter(&mut self, opened: isize) -> usize {
-        let mut count = opened.unsigned_abs();
-        if opened > 0 {
-            self.0.push(count);
-            return self.0.len() - 1;
-        }
-
-        while let Some(open) = self.0.pop() {
-            if open > count {
-                self.0.push(open - count);
-                break;
-            }
-            count -= open;
-        }
-        self.0.len()
-    }
+/// Finds the `=` after a name, unless the value goes on in the next line.
+fn equals_sign(row: &[Token<'_>]) -> Option<usize> {
+    let index = row.iter().position(|it| it.is(&["="]))?;
+    (index > 0 && balance(&row[index..]) == 0).then_some(index)
 }
 
-/// Appends one part to each line that has it. In adjoining lines it begins in the same column.
-fn align(lines: &mut [Line], part: fn(&mut Line) -> &mut Option<String>) {
-    let parts = lines.iter_mut().map(|line| (part(line).take(), line));
-    let mut parts = Vec::from_iter(parts);
+/// Finds a comment that ends a line, and does not stand alone.
+fn trailing_comment(row: &[Token<'_>]) -> Option<usize> {
+    let (last, before) = row.split_last()?;
+    (last.kind == Kind::Comment && !before.is_empty()).then_some(before.len())
+}
 
-    for run in parts.chunk_by_mut(|one, next| one.0.is_some() && next.0.is_some()) {
-        if run[0].0.is_none() {
-            continue;
+/// Prints each line that has this tab stop up to it. Adjoining lines then have the same width.
+fn align(lines: &mut [Line<'_>], tab_stop: TabStop) {
+    for paragraph in lines.split_mut(|line| tab_stop(line.rest).is_none()) {
+        let mut widths = Vec::with_capacity(paragraph.len());
+        for line in paragraph.iter_mut() {
+            let (before, rest) = line.rest.split_at(tab_stop(line.rest).unwrap_or(0));
+            line.printed += &spaced(before);
+            line.rest = rest;
+            widths.push(line.printed.graphemes(true).count());
         }
-        let widths = Vec::from_iter(run.iter().map(|(_, it)| it.text.graphemes(true).count()));
-        let widest = widths.iter().copied().max().unwrap_or(0);
 
-        for ((part, line), width) in run.iter_mut().zip(widths) {
-            line.text += &" ".repeat(widest - width + 1);
-            line.text.extend(part.take());
+        let column = widths.iter().max().map_or(0, |widest| widest + 1);
+        for (line, width) in paragraph.iter_mut().zip(widths) {
+            line.printed += &" ".repeat(column - width);
         }
     }
 }

@@ -50,16 +50,16 @@ impl Value {
 
     /// Returns an unknown string that begins with a text.
     pub(crate) fn starting_with(text: &str) -> Self {
-        // The rest may begin with an accent, which would change a last letter.
-        let text = super::normalized(text.to_owned());
-        let is_settled = text.ends_with(|c| "-_:;/\\,.(){}[]|?!~ \t@#$%^&*+\"'".contains(c));
-        let end = match text.grapheme_indices(true).next_back() {
-            Some((last, _)) if !is_settled => last,
-            _ => text.len(),
-        };
+        let mut prefix = super::normalized(text.to_owned());
+
+        // The rest may begin with an accent, which would turn a last "e" into "é".
+        if !prefix.ends_with(is_separator) {
+            let last = prefix.graphemes(true).next_back().unwrap_or_default();
+            prefix.truncate(prefix.len() - last.len());
+        }
         Self::unknown(Type::String)
             .not_null()
-            .within(Range::Prefix(text[..end].to_owned()))
+            .within(Range::Prefix(prefix))
     }
 
     /// Returns the unknown that stands for either of two values of one type.
@@ -185,5 +185,15 @@ impl Value {
         }
         self.map_elements(Self::untraced)
             .change_unknown(|it| it.origin = None)
+    }
+}
+
+/// Returns true for the blanks and signs that OpenTofu trusts at the end of a prefix. A combining
+/// stroke would turn `=` into `≠`, and likewise `<` and `>`. The backtick is an accent itself.
+fn is_separator(character: char) -> bool {
+    match character {
+        ' ' | '\t' => true,
+        '<'..='>' | '`' => false,
+        _ => character.is_ascii_punctuation(),
     }
 }
