@@ -136,6 +136,12 @@ impl PlanDocument {
         self.plan().has_work()
     }
 
+    /// Returns true if `pravo apply` would ask first: the plan has changes, accepts drift, or moves
+    /// or imports something in a Terraform folder.
+    pub fn needs_consent(&self) -> bool {
+        self.plan().needs_consent()
+    }
+
     /// Returns true if it is a plan of `-refresh-only` whose apply accepts drift, and so may forget
     /// objects that are gone.
     pub fn accepts_drift(&self) -> bool {

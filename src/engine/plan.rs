@@ -189,7 +189,7 @@ impl Planned {
         self.run.check_commands(self.document.plan())?;
         self.admitted = None;
         self.admitted = Some(self.admit()?);
-        if self.options.purpose == Purpose::Confirm && self.has_changes() {
+        if self.options.purpose == Purpose::Confirm && self.document.needs_consent() {
             self.run.warn_of_outdated_tfstate();
         }
         self.has_passed = true;

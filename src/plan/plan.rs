@@ -247,8 +247,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns true if the plan changes an object, a `$lifecycle`, an output or a policy, so that
-    /// an apply asks.
+    /// Returns true if the plan changes an object, a `$lifecycle`, an output or a policy.
     pub fn has_changes(&self) -> bool {
         self.changes.iter().any(Change::needs_consent)
             || !self.outputs.changed.is_empty()
@@ -294,11 +293,16 @@ impl Plan {
     /// Returns true if the infrastructure differs from the specification, so that
     /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
-        let summary = &self.summary;
-        self.has_changes()
-            || !self.postponed.open.is_empty()
-            || summary.to_import + summary.to_move > 0
-            || !self.drift.is_empty()
+        self.needs_consent() || !self.postponed.open.is_empty()
+    }
+
+    /// Returns true if an apply has to ask first.
+    ///
+    /// A move or an import changes no object, but in a Terraform folder it is not harmless. Once a
+    /// branch has moved a database, the main branch no longer declares it, and would destroy it.
+    pub fn needs_consent(&self) -> bool {
+        let moves_or_imports = self.summary.to_import + self.summary.to_move > 0;
+        self.has_changes() || moves_or_imports || !self.drift.is_empty()
     }
 
     /// Returns the address of a change, spelt as in the language of the root.

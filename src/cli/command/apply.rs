@@ -282,8 +282,7 @@ fn show_and_ask(
     if let Some(span) = arguments.reserve {
         planned.reserve(span)?;
     }
-    let needs_consent = planned.has_changes() || planned.as_document().accepts_drift();
-    if arguments.auto_approve || !needs_consent {
+    if arguments.auto_approve || !planned.as_document().needs_consent() {
         return Ok(true);
     }
 
