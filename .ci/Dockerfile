@@ -7,4 +7,5 @@ RUN apt-get update \
 ARG TARGETARCH
 COPY $TARGETARCH/pravo /usr/local/bin/pravo
 COPY $TARGETARCH/LICENSE $TARGETARCH/NOTICE $TARGETARCH/CRATES.txt /usr/local/share/doc/pravo/
+COPY $TARGETARCH/proto /usr/local/share/doc/pravo/proto
 CMD ["pravo", "--help"]
