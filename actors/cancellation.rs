@@ -1,7 +1,9 @@
 //! Stops a run from starting new work, after an interrupt or a fatal error.
 
 use crate::run::RunError;
+use pravo_plan::order::Outage;
 use std::cell::{Cell, RefCell};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -13,6 +15,9 @@ pub(crate) struct Cancellation {
     error: RefCell<Option<RunError>>,
     /// True after an interrupt or a fatal error. Other threads read it.
     set: Arc<AtomicBool>,
+    /// The error after which an apply only finishes the outages that have begun.
+    winding_down: RefCell<Option<RunError>>,
+    begun_outages: RefCell<HashSet<Outage>>,
     running: Cell<usize>,
 }
 
@@ -27,6 +32,23 @@ impl Cancellation {
     pub(crate) fn stop(&self, error: RunError) {
         self.error.borrow_mut().get_or_insert(error);
         self.set.store(true, Ordering::Relaxed);
+    }
+
+    /// Records an error that ends an apply, although its locks and its state are sound. Stopping at
+    /// once would leave objects destroyed whose replacements have nothing to do with the error.
+    pub(crate) fn wind_down(&self, error: RunError) {
+        self.winding_down.borrow_mut().get_or_insert(error);
+    }
+
+    /// Records that an object is about to be destroyed before its replacement exists.
+    pub(crate) fn begin_outage(&self, outage: Outage) {
+        self.begun_outages.borrow_mut().insert(outage);
+    }
+
+    /// Returns true if a step of an apply must not start, given the outage that it is a part of.
+    pub(crate) fn stops_step(&self, outage: Option<Outage>) -> bool {
+        let has_begun = outage.is_some_and(|it| self.begun_outages.borrow().contains(&it));
+        self.is_set() || self.winding_down.borrow().is_some() && !has_begun
     }
 
     /// Returns true if no new work may start.
@@ -56,7 +78,8 @@ impl Cancellation {
 
     /// Returns the error that ended the run, if any.
     pub(crate) fn error(&self) -> Option<RunError> {
-        self.error.borrow().clone()
+        let error = self.error.borrow().clone();
+        error.or_else(|| self.winding_down.borrow().clone())
     }
 
     /// Returns the number of running operations.

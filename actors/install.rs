@@ -10,11 +10,11 @@ use crate::plugin::{Processes, schema_of};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::Diagnostic;
 use pravo_provider::{LaunchOptions, Located, Options, find};
-use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
+use pravo_spec::generate::{read_schema, read_schema_of, schema_path, stored_schema};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::BufReader;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Finds the plugins of a root.
@@ -26,6 +26,9 @@ pub struct Installer {
     pub launch: LaunchOptions,
     /// The directory of the schemas that `init` wrote.
     pub schemas: PathBuf,
+    /// Writes a schema that was missing or out of date. In CUE only `init` writes
+    /// schemas, because they have to match the generated packages.
+    pub store_schema: Option<StoreSchema>,
     /// Constraints on versions, by source with host.
     pub constraints: BTreeMap<String, String>,
     /// The types of resources and data sources whose schemas are needed, or `None` for all.
@@ -33,6 +36,9 @@ pub struct Installer {
     /// The plugins that were found so far, in a command that loads many roots.
     pub found: Option<Arc<FoundPlugins>>,
 }
+
+/// Takes the directory of the schemas, the path of one, and its contents.
+pub type StoreSchema = fn(&Path, &Path, &[u8]);
 
 /// The result of [`Installer::one`] for each source, constraint and set of types.
 #[derive(Debug, Default)]
@@ -128,6 +134,12 @@ impl Installer {
 
     fn read_or_ask(&self, source: &str) -> Result<FoundProvider, RunError> {
         let mut located = self.locate(source)?;
+
+        // A plugin without a version is under development, so its stored schema may be of any age.
+        if located.version.is_empty() && self.store_schema.is_some() {
+            return self.ask_and_store(source);
+        }
+
         let kept = schema_path(&self.schemas, source).ok();
         let read = |path: PathBuf| match &self.types {
             Some(types) => read_schema_of(BufReader::new(File::open(path).ok()?), types).ok(),
@@ -143,7 +155,19 @@ impl Installer {
                 located.known = located.package.as_ref().map(|_| installed.schema.clone());
                 Ok(FoundProvider { located, installed })
             }
-            _ => self.ask_schema(source),
+            _ => self.ask_and_store(source),
         }
+    }
+
+    /// Asks for a schema, and leaves it for the commands that start no plugin, such as `show`.
+    fn ask_and_store(&self, source: &str) -> Result<FoundProvider, RunError> {
+        let found = self.ask_schema(source)?;
+        if let Some(store) = self.store_schema {
+            let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
+            let path = schema_path(&self.schemas, source).map_err(RunError::failed)?;
+            let bytes = stored_schema(source, version, &found.installed.schema);
+            store(&self.schemas, &path, &bytes.map_err(RunError::failed)?);
+        }
+        Ok(found)
     }
 }

@@ -48,7 +48,7 @@ mod writes;
 pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use graph::{HistoryGap, PluginInfo, SkippedEffects, applied_records};
-pub use install::{FoundPlugins, FoundProvider, Functions, Installer};
+pub use install::{FoundPlugins, FoundProvider, Functions, Installer, StoreSchema};
 pub use loaded::{LoadedState, LocksAndOutputs, StateParts};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, ConfigGenerator, Imported, LastCheck, Options, RunGoal};

@@ -170,17 +170,17 @@ impl Handler<PlanRecord> for Node {
 impl Handler<ApplyStep> for Node {
     type Result = ();
 
-    fn handle(&mut self, ApplyStep(part): ApplyStep, ctx: &mut Self::Context) {
+    fn handle(&mut self, message: ApplyStep, ctx: &mut Self::Context) {
         let NodeState::Planned(mut work) = self.begin_work() else {
             unreachable!("a step begins after the one before it has reported");
         };
-        tracing::debug!(target: LOG, node = %self.address, ?part, "ApplyStep");
+        tracing::debug!(target: LOG, node = %self.address, part = ?message.part, "ApplyStep");
 
         // The step takes the work along, and brings it back for the next one.
         let context = Rc::clone(&self.context);
         let address = self.address.clone();
         let step = async move {
-            let report = apply::run(&context, &address, &mut work, part).await;
+            let report = apply::run(&context, &address, &mut work, message).await;
             (work, report)
         };
 

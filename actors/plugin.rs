@@ -14,8 +14,9 @@ pub use mock::{MockPlugins, Validator};
 use pravo_model::schema::PluginCapabilities;
 use pravo_model::{Attributes, CommandHints, Data, Diagnostic, Mode, ProviderSchema};
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, Client, ImportKey, Imported, LaunchOptions, Located,
-    MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, CallError, Client, DataRequest, ImportKey, Imported, LaunchOptions,
+    Located, MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed,
+    Upgraded,
 };
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -120,7 +121,7 @@ pub trait Plugin: Send + Sync + 'static {
     fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied>;
 
     /// Reads a data source.
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData>;
+    fn read_data<'a>(&'a self, request: &'a DataRequest) -> PluginFuture<'a, ReadData>;
 
     /// Checks the configuration of an ephemeral resource and opens it.
     fn open<'a>(&'a self, type_name: &'a str, _config: &'a Data) -> PluginFuture<'a, Opened> {
@@ -334,8 +335,8 @@ impl Plugin for Process {
         Box::pin(self.client.apply(request))
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
-        Box::pin(self.client.read_data(type_name, config))
+    fn read_data<'a>(&'a self, request: &'a DataRequest) -> PluginFuture<'a, ReadData> {
+        Box::pin(self.client.read_data(request))
     }
 
     fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, Opened> {

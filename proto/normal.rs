@@ -14,9 +14,9 @@ pub fn text(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// The order of the elements of a set: false before true, numbers by value, text by its bytes,
+/// The order of a decoded set: false before true, numbers by value, text by its bytes,
 /// unknown values after known ones, null last.
-pub fn set_order(a: &Data, b: &Data) -> Ordering {
+pub fn canonical_order(a: &Data, b: &Data) -> Ordering {
     rank(a).cmp(&rank(b)).then_with(|| a.cmp(b))
 }
 
@@ -31,7 +31,7 @@ fn rank(value: &Data) -> u8 {
 
 /// Sorts the elements of a set and drops those that equal another; an unknown value equals nothing.
 pub fn sort_set(items: &mut Vec<Data>) {
-    items.sort_by(set_order);
+    items.sort_by(canonical_order);
     items.dedup_by(|a, b| a == b && a.is_wholly_known());
 }
 

@@ -27,10 +27,12 @@ use crate::cancellation::Cancellation;
 use crate::graph::DeclaredGraph;
 use crate::lock::{Confirm, NoteCreate};
 use crate::node::context::NodeContext;
+use crate::node::messages::ApplyStep;
 use crate::provider::ApplyGuard;
 use crate::run::{ErrorKind, RunError};
 use actix::MailboxError;
 use pravo_model::{Address, Data, Diagnostic, Record, Time};
+use pravo_plan::order::Outage;
 use pravo_plan::{Action, Triggers};
 use pravo_store::Versioned;
 use std::sync::Arc;
@@ -41,13 +43,14 @@ pub(super) async fn run(
     context: &NodeContext,
     address: &Address,
     work: &mut ApplyWork,
-    part: ChangePart,
+    ApplyStep { part, outage }: ApplyStep,
 ) -> StepReport {
     let mut run = Run {
         context,
         address,
         work: work.clone(),
         part,
+        outage,
         written_record: None,
         triggers: Triggers::default(),
         files: work.subject.planned_state.files.clone(),
@@ -70,7 +73,11 @@ pub(super) async fn run(
         }
         Err(StepFailure::Differs(difference)) => {
             let error = run.stale_plan_error(&difference).await;
-            context.cancellation.stop(error.clone());
+            context.cancellation.wind_down(error.clone());
+            StepOutcome::Failed(error)
+        }
+        Err(StepFailure::Refused(error)) => {
+            context.cancellation.wind_down(error.clone());
             StepOutcome::Failed(error)
         }
         Err(StepFailure::NotStarted) => StepOutcome::NotStarted,
@@ -87,9 +94,12 @@ pub(super) async fn run(
 pub(crate) enum StepFailure {
     /// The step failed. Other steps continue.
     Failed(RunError),
-    /// The provider's new plan differs from the approved one, which stops the whole apply.
+    /// The provider's new plan differs from the approved one. The apply only finishes the
+    /// replacements that it has begun.
     Differs(String),
-    /// The whole apply has to stop.
+    /// A policy refuses the values that are known by now, with the same effect.
+    Refused(RunError),
+    /// The whole apply has to stop at once.
     Fatal(RunError),
     /// The whole apply stopped before this step changed anything.
     NotStarted,
@@ -103,6 +113,7 @@ struct Run<'a> {
     address: &'a Address,
     work: ApplyWork,
     part: ChangePart,
+    outage: Option<Outage>,
     /// The record that this step wrote, if the next step of the node needs it.
     written_record: Option<Box<Versioned<Record>>>,
     /// The current values of `replace_triggered_by`.
@@ -127,7 +138,7 @@ impl Run<'_> {
         let declared = graph.index(self.address).map(|index| &graph.nodes[index]);
 
         self.permit = self.context.permits.acquire().await.ok();
-        if self.permit.is_none() || self.cancellation().is_set() {
+        if self.permit.is_none() || self.cancellation().stops_step(self.outage) {
             return Err(StepFailure::NotStarted);
         }
 
@@ -192,7 +203,7 @@ impl Run<'_> {
         tokio::task::spawn_blocking(move || checker.enforce(&change, &planned))
             .await
             .unwrap_or_else(|_| Err(RunError::failed("could not check the policies")))
-            .map_err(StepFailure::Fatal)
+            .map_err(StepFailure::Refused)
     }
 
     /// Lets other steps call providers.
@@ -209,11 +220,16 @@ impl Run<'_> {
     /// check before an object is changed.
     async fn confirm_lock(&self) -> Result<(), StepFailure> {
         self.still_held(self.work.lock.send(Confirm).await)?;
-        if self.cancellation().is_set() {
-            Err(StepFailure::NotStarted)
-        } else {
-            Ok(())
+        if self.cancellation().stops_step(self.outage) {
+            return Err(StepFailure::NotStarted);
         }
+
+        if let Some(outage) = self.outage
+            && self.work.subject.ends_first()
+        {
+            self.cancellation().begin_outage(outage);
+        }
+        Ok(())
     }
 
     /// Marks the lock before an object is created.

@@ -3,7 +3,7 @@
 use crate::graph::{DesiredConfig, TypedSchema};
 use crate::plugin::PluginError;
 use crate::provider::ProviderHandle;
-use crate::provider::calls::{Import, ReadDataSource, Upgrade, Validate};
+use crate::provider::calls::{Import, Upgrade, Validate};
 use pravo_model::{Attributes, Data, Diagnostic, Mode, Record, json};
 use pravo_plan::decide::{decide, forcing_paths};
 use pravo_plan::ignored::{keep_ignored, put_back};
@@ -11,7 +11,7 @@ use pravo_plan::normal::canonical;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::{Action, Path};
 use pravo_provider::contract::check_plan;
-use pravo_provider::{Identity, ImportKey, PlanRequest, Planned, ReadRequest};
+use pravo_provider::{DataRequest, Identity, ImportKey, PlanRequest, Planned, ReadRequest};
 
 /// An object with its provider's private data and identity.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +41,8 @@ pub(crate) struct ResourceClient<'a> {
     pub(crate) typed: &'a TypedSchema,
     /// The provider, for messages: source and version.
     pub(crate) named: &'a str,
+    /// The `provider_meta` of the resource's module, as JSON.
+    pub(crate) meta: Option<&'a str>,
 }
 
 /// Returns the identity of a recorded object.
@@ -113,6 +115,7 @@ impl ResourceClient<'_> {
     ) -> Result<(Object, Vec<Diagnostic>), PluginError> {
         let request = ReadRequest {
             type_name: self.type_name.to_owned(),
+            meta: self.meta.map(str::to_owned),
             state: object.data.clone(),
             private: object.private.clone(),
             identity: object.identity.clone(),
@@ -202,6 +205,7 @@ impl ResourceClient<'_> {
         let config = keep_ignored(block, &prior.data, wanted.config, wanted.ignored);
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
+            meta: self.meta.map(str::to_owned),
             proposed: proposed_new(block, &prior.data, &config),
             prior: prior.data.clone(),
             config: config.clone(),
@@ -247,6 +251,7 @@ impl ResourceClient<'_> {
         }
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
+            meta: self.meta.map(str::to_owned),
             prior: prior.data.clone(),
             proposed: Data::Null,
             config: Data::Null,
@@ -273,8 +278,9 @@ impl ResourceClient<'_> {
         config: &Data,
     ) -> Result<(Data, Vec<Diagnostic>), PluginError> {
         let mut warnings = self.validate(Mode::Data, config).await?;
-        let read = ReadDataSource {
+        let read = DataRequest {
             type_name: self.type_name.to_owned(),
+            meta: self.meta.map(str::to_owned),
             config: config.clone(),
         };
         let answer = self.plugin.call(read).await?;

@@ -4,6 +4,7 @@ use super::plan::{NodeInput, PlanWork};
 use super::{apply, visit};
 use actix::Message;
 use pravo_model::Address;
+use pravo_plan::order::Outage;
 
 /// Identifies one actor of a node. A node that is planned twice gets two.
 pub(crate) type ActorId = u64;
@@ -30,7 +31,10 @@ pub(crate) struct PlanRecord(pub(crate) Box<PlanWork>);
 /// Applies one part of the node's change. It is sent once the steps before it are recorded.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct ApplyStep(pub(crate) apply::ChangePart);
+pub(crate) struct ApplyStep {
+    pub(crate) part: apply::ChangePart,
+    pub(crate) outage: Option<Outage>,
+}
 
 /// Reports the result of a node's work to the planner.
 #[derive(Message)]

@@ -123,13 +123,7 @@ async fn ask_provider(
     }
 
     let work = &*work;
-
-    let asked = ResourceClient {
-        plugin: &plugin,
-        type_name: &work.type_name,
-        typed: &work.typed,
-        named: context.graph.named(&work.source),
-    };
+    let asked = work.client(context, &plugin);
 
     let result = match (&work.aim, work.mode) {
         (PlanGoal::Declared(task), Mode::Data) => {

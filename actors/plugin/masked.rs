@@ -7,8 +7,8 @@ use crate::secrets::Secrets;
 use actix::Addr;
 use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
-    Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, CallError, DataRequest, ImportKey, Imported, MoveRequest, Opened,
+    PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -203,9 +203,12 @@ impl Plugin for Masked {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
+    fn read_data<'a>(&'a self, request: &'a DataRequest) -> PluginFuture<'a, ReadData> {
+        let DataRequest {
+            type_name, config, ..
+        } = request;
         Box::pin(async move {
-            let answer = self.plugin.read_data(type_name, config).await;
+            let answer = self.plugin.read_data(request).await;
             let schema = self.schema.data_sources.get(type_name);
             self.mask(schema, &[config], answer, |a| &mut a.warnings)
                 .await

@@ -13,8 +13,8 @@ use crate::graph::PluginInfo;
 use pravo_model::mock::{Mocks, Values};
 use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, ImportKey, Imported, Opened, PlanRequest, Planned, Read,
-    ReadData, ReadRequest, Upgraded,
+    Applied, ApplyRequest, CallError, DataRequest, ImportKey, Imported, Opened, PlanRequest,
+    Planned, Read, ReadData, ReadRequest, Upgraded,
 };
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -201,7 +201,10 @@ impl Plugin for Mocked {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
+    fn read_data<'a>(&'a self, request: &'a DataRequest) -> PluginFuture<'a, ReadData> {
+        let DataRequest {
+            type_name, config, ..
+        } = request;
         Box::pin(async move {
             let block = &self.schema(Mode::Data, type_name)?.block;
             let (state, warnings) =

@@ -3,8 +3,8 @@
 use crate::plugin::{Plugin, PluginFuture};
 use pravo_model::{Attributes, Data, Diagnostic, Mode};
 use pravo_provider::{
-    Applied, ApplyRequest, ImportKey, Imported, MoveRequest, Opened, PlanRequest, Planned, Read,
-    ReadData, ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, DataRequest, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
+    Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 
 /// The arguments of one call.
@@ -90,17 +90,11 @@ impl Request for Import {
     }
 }
 
-/// Reads a data source.
-pub(crate) struct ReadDataSource {
-    pub(crate) type_name: String,
-    pub(crate) config: Data,
-}
-
-impl Request for ReadDataSource {
+impl Request for DataRequest {
     type Response = ReadData;
 
     fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
-        plugin.read_data(&self.type_name, &self.config)
+        plugin.read_data(self)
     }
 }
 

@@ -8,8 +8,8 @@ use pravo_model::{
     AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
 };
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest,
-    Upgraded,
+    Applied, ApplyRequest, CallError, DataRequest, Imported, PlanRequest, Planned, Read, ReadData,
+    ReadRequest, Upgraded,
 };
 use pravo_store::MemoryStore;
 use serde_json::Value;
@@ -531,7 +531,10 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
+    fn read_data<'a>(&'a self, request: &'a DataRequest) -> PluginFuture<'a, ReadData> {
+        let DataRequest {
+            type_name, config, ..
+        } = request;
         Box::pin(async move {
             let key = config
                 .get("key")
@@ -541,7 +544,7 @@ impl Plugin for CloudPlugin {
             let _work = self
                 .begin("look up", &with(config, &[("name", key.clone().into())]))
                 .await?;
-            let value = match type_name {
+            let value = match type_name.as_str() {
                 REGION => format!("{key} {:?}", self.endpoint.get().and_then(Data::as_str)),
                 DOCUMENT if key == "wrong" => {
                     return Err(CallError::Diagnostics(vec![Diagnostic::error(

@@ -3,11 +3,11 @@
 use crate::error::check_depth;
 use crate::number::{Form, form};
 use crate::{ValueError, normal, types};
-use pravo_model::{Data, Entries, Number, PathStep, Type};
+use pravo_model::{Data, Entries, Number, PathStep, Type, set_order};
 use std::collections::BTreeMap;
 
-/// Encodes a value. Strings are normalised to NFC, sets are sorted and deduplicated, and missing
-/// attributes are null.
+/// Encodes a value. Strings are normalised to NFC, and missing attributes are null. Sets are
+/// deduplicated and in OpenTofu's order, because plugins pair their elements by position.
 ///
 /// # Errors
 /// Fails if the value does not fit the type.
@@ -103,10 +103,13 @@ fn write_set(
         write(&mut bytes, item, kind, depth)?;
         encoded.push((item, bytes));
     }
-    encoded.sort_by(|(a, _), (b, _)| normal::set_order(a, b));
+    encoded.sort_by(|(a, _), (b, _)| normal::canonical_order(a, b));
     encoded.dedup_by(|(a, a_bytes), (_, b_bytes)| a_bytes == b_bytes && a.is_wholly_known());
+
     infallible(rmp::encode::write_array_len(out, count(encoded.len())?));
-    encoded.iter().for_each(|(_, bytes)| out.extend(bytes));
+    for index in set_order::indexes_of(encoded.iter().map(|(item, _)| *item), kind) {
+        out.extend(&encoded[index].1);
+    }
     Ok(())
 }
 

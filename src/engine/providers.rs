@@ -2,11 +2,13 @@
 
 use crate::context::Context;
 use crate::invocation::plugins::{self, warn_of_missing_configuration};
+use crate::invocation::write;
 use pravo_actors::Installer;
 use pravo_actors::plugins::LaunchOptions;
 use pravo_spec::{CachedConfig, ProviderDecl, Specified};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::process::ExitCode;
 
 /// Returns the sources to look for. Declared ones are required, and those that only records name
@@ -93,9 +95,20 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         options: plugins::places(context),
         launch,
         schemas: context.schema_directory(),
+        store_schema: context.is_folder().then_some(store_schema),
         constraints,
         types: None,
         found: context.run_plugins.as_ref().map(|it| it.found()),
+    }
+}
+
+/// Writes a schema outside of `init`. A checkout that can't be written is still planned.
+fn store_schema(directory: &Path, path: &Path, bytes: &[u8]) {
+    // Without an `init`, nothing has told git to ignore these files yet.
+    let written = write(&directory.join(".gitignore"), b"*\n", 0o644)
+        .and_then(|()| write(path, bytes, 0o644));
+    if let Err(error) = written {
+        tracing::warn!(%error, "a schema is not stored, so show hides its values");
     }
 }
 

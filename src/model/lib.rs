@@ -36,6 +36,7 @@ pub mod policy;
 pub mod record;
 pub mod results;
 pub mod schema;
+pub mod set_order;
 mod spelling;
 pub mod syntax;
 pub mod terraform;

@@ -220,15 +220,7 @@ impl Block {
     /// A repeated block with a dynamic attribute is dynamic itself, because its elements may have
     /// different types.
     pub fn implied_type(&self) -> Type {
-        let attributes = self
-            .attributes
-            .iter()
-            .map(|a| (a.name.clone(), a.kind.implied_type()));
-        let blocks = self
-            .blocks
-            .iter()
-            .map(|b| (b.name.clone(), b.implied_type()));
-        Type::Object(attributes.chain(blocks).collect(), Vec::new())
+        self.members().implied_type()
     }
 }
 
@@ -287,10 +279,7 @@ impl AttributeKind {
         match self {
             Self::Value(kind) => kind.clone(),
             Self::Nested(nesting, attributes) => {
-                let object = attributes
-                    .iter()
-                    .map(|a| (a.name.clone(), a.kind.implied_type()));
-                nest(*nesting, Type::Object(object.collect(), Vec::new()))
+                nest(*nesting, ObjectSchema::of(attributes).implied_type())
             }
         }
     }

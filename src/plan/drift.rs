@@ -14,6 +14,8 @@ pub enum ReadResult {
     Same,
     /// The object differs.
     Differs,
+    /// The object differs only between null and empty values, and references have to see that.
+    Alike,
     /// The object differs only in ignored attributes.
     Ignored,
     /// The object is gone, which the record does not say yet.
@@ -48,7 +50,7 @@ impl ReadResult {
 
     /// Returns true if the record has to be updated with the result.
     pub fn is_news(self) -> bool {
-        self.is_drift() || matches!(self, Self::Ignored | Self::UnderOtherConfig)
+        self.is_drift() || matches!(self, Self::Alike | Self::Ignored | Self::UnderOtherConfig)
     }
 }
 

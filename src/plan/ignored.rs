@@ -138,33 +138,33 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
             }
         }
         (PathStep::Attribute(name), Data::Map(entries)) => {
-            if let Some(inner) = entries.get_mut(name) {
+            // An object that is only now added has no earlier values to keep.
+            if let Some(inner) = entries.get_mut(name).filter(|_| !from.is_null()) {
                 put(inner, inside(from, name), rest);
             }
         }
-        (PathStep::Key(key), into @ (Data::Map(_) | Data::Null)) => {
-            put_entry(into, from, key, rest);
+        (PathStep::Key(key), into @ (Data::Map(_) | Data::Null)) if rest.is_empty() => {
+            put_entry(into, from, key);
+        }
+        (PathStep::Key(key), Data::Map(entries)) => {
+            if let Some((entry, other)) = entries.get_mut(key).zip(from.get(key)) {
+                put(entry, other, rest);
+            }
         }
         _ => {}
     }
 }
 
 /// Copies one entry of a map. If `from` has a null map, a map that ends up empty becomes null too.
-fn put_entry(into: &mut Data, from: &Data, key: &str, rest: &[PathStep]) {
+fn put_entry(into: &mut Data, from: &Data, key: &str) {
     let mut entries = match std::mem::take(into) {
         Data::Map(entries) => entries,
         _ => Default::default(),
     };
-    match (from.get(key), entries.get_mut(key)) {
-        (Some(value), Some(entry)) => put(entry, value, rest),
-        (Some(value), None) if rest.is_empty() => {
-            entries.insert(key.to_owned(), value.clone());
-        }
-        (None, Some(_)) if rest.is_empty() => {
-            entries.remove(key);
-        }
-        _ => {}
-    }
+    match from.get(key) {
+        Some(value) => entries.insert(key.to_owned(), value.clone()),
+        None => entries.remove(key),
+    };
     if !entries.is_empty() || !from.is_null() {
         *into = Data::Map(entries);
     }

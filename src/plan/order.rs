@@ -10,10 +10,12 @@
 
 pub(crate) mod edges;
 mod groups;
+mod outages;
 mod steps;
 mod successors;
 mod through;
 
+pub use outages::Outage;
 pub use steps::{Step, StepKind, StepOrder, Task, apply_order};
 pub use successors::{ObjectChange, ObjectSpec, Successor, successors};
 

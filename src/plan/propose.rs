@@ -10,7 +10,6 @@ mod sets;
 
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, ObjectSchema};
 use pravo_model::{Data, Entries};
-use sets::PriorSet;
 
 /// Returns the configuration with the computed values of the prior object.
 ///
@@ -78,9 +77,9 @@ fn inherit_each(nesting: Nesting, members: ObjectSchema<'_>, prior: &Data, value
             }
         }
         (Nesting::Set, Data::List(objects)) => {
-            let mut olds = PriorSet::new(members, prior.elements());
-            for object in objects.iter_mut() {
-                inherit(members, olds.take(object).unwrap_or(no_counterpart), object);
+            let olds = sets::counterparts(members, prior.elements(), objects);
+            for (object, old) in objects.iter_mut().zip(olds) {
+                inherit(members, old.unwrap_or(no_counterpart), object);
             }
             objects.sort();
         }

@@ -4,6 +4,7 @@ pub(crate) mod connect;
 pub(crate) mod environment;
 mod exec;
 pub(crate) mod handshake;
+mod log_fields;
 mod machine;
 pub(crate) mod memory;
 pub(crate) mod output;
@@ -18,6 +19,7 @@ use crate::Located;
 use crate::find::Running;
 use connect::Connection;
 use handshake::Handshake;
+use log_fields::{LogDetail, SHOW_ALL};
 use process::Process;
 use std::ffi::OsString;
 use std::fmt;
@@ -61,6 +63,18 @@ impl LaunchOptions {
             log: false,
             terminal: false,
             handshake: HANDSHAKE,
+        }
+    }
+
+    fn log_detail(&self) -> LogDetail {
+        let shows_all = self
+            .env
+            .iter()
+            .any(|(name, value)| name == SHOW_ALL && value == "1");
+        match (self.log, shows_all) {
+            (false, _) => LogDetail::Off,
+            (true, false) => LogDetail::Harmless,
+            (true, true) => LogDetail::All,
         }
     }
 }
@@ -172,7 +186,7 @@ pub(crate) async fn launch(
             sockets.path(),
             options.log,
         ));
-    let (process, stdout) = Process::start(command, kind, options.log, options.terminal)
+    let (process, stdout) = Process::start(command, kind, options.log_detail(), options.terminal)
         .await
         .map_err(|e| failed(LaunchFailure::Start(machine::why(&located.path, &e))))?;
     let handshake = shake_hands(&process, stdout, options.handshake)

@@ -30,8 +30,8 @@ pub use find::{
 };
 pub use launch::{Ended, LaunchError, LaunchOptions, Protocol};
 pub use request::{
-    Applied, ApplyRequest, Identity, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
-    Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, DataRequest, Identity, ImportKey, Imported, MoveRequest, Opened,
+    PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 
 /// The schema and capabilities of a plugin.

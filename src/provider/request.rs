@@ -25,6 +25,8 @@ pub struct ReadRequest {
     pub private: Vec<u8>,
     /// Its identity, where it has one.
     pub identity: Option<Identity>,
+    /// The `provider_meta` of its module, as JSON.
+    pub meta: Option<String>,
 }
 
 /// The current state of an object.
@@ -38,6 +40,17 @@ pub struct Read {
     pub identity: Option<Identity>,
     /// Warnings.
     pub warnings: Vec<Diagnostic>,
+}
+
+/// A request to read a data source.
+#[derive(Clone, Debug, Default)]
+pub struct DataRequest {
+    /// The type of the data source.
+    pub type_name: String,
+    /// The configuration, wholly known.
+    pub config: Data,
+    /// The `provider_meta` of its module, as JSON.
+    pub meta: Option<String>,
 }
 
 /// A request to plan a change.
@@ -55,6 +68,8 @@ pub struct PlanRequest {
     pub private: Vec<u8>,
     /// The identity of the prior object.
     pub identity: Option<Identity>,
+    /// The `provider_meta` of its module, as JSON.
+    pub meta: Option<String>,
 }
 
 /// A planned change.
@@ -89,6 +104,8 @@ pub struct ApplyRequest {
     pub private: Vec<u8>,
     /// The identity from the plan.
     pub identity: Option<Identity>,
+    /// The `provider_meta` of its module, as JSON.
+    pub meta: Option<String>,
 }
 
 /// The result of an apply call. An object may come together with errors, and then it exists.

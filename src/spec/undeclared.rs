@@ -75,6 +75,12 @@ impl Undeclared {
         })
     }
 
+    /// Returns the `provider_meta` of the block that an address belongs to, as JSON.
+    pub fn provider_meta(&self, address: &Address, mode: Mode, type_name: &str) -> Option<&str> {
+        self.around(address)
+            .find_map(|(call, inner)| call.moves.provider_meta(&inner, mode, type_name))
+    }
+
     /// Returns true if a block may have commands for the destruction of an address.
     pub fn may_have_commands(&self, address: &Address) -> bool {
         self.around(address).next().is_some()

@@ -42,6 +42,8 @@ pub(crate) struct Module {
     pub(crate) calls: Vec<Call>,
     pub(crate) providers: Vec<Provider>,
     pub(crate) required_providers: BTreeMap<String, RequiredProvider>,
+    /// The arguments of each `provider_meta` block as JSON, by the local name of its provider.
+    pub(crate) provider_metas: BTreeMap<String, String>,
     /// The assertions of each `check` block.
     pub(crate) checks: Vec<Vec<Condition>>,
     pub(crate) imports: Vec<Import>,
@@ -257,8 +259,10 @@ impl Module {
             self.backend = Some(backend);
         }
 
-        // Providers use it only for their statistics.
-        body.take_blocks("provider_meta", 1)?;
+        for meta in body.take_blocks("provider_meta", 1)? {
+            let name = meta.labels.concat();
+            self.provider_metas.insert(name, provider::read_meta(meta)?);
+        }
         body.finish()
     }
 

@@ -22,6 +22,9 @@ pub struct Moves {
     removed: HashMap<String, bool>,
     /// The resources, data sources and calls.
     blocks: HashMap<String, Declared>,
+    /// The `provider_meta` of each resource and data source that has one, as JSON. It is here
+    /// because it also holds for an instance that its block no longer declares.
+    provider_metas: HashMap<String, String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -68,7 +71,15 @@ impl Moves {
             let prefix = called.prefix();
             for resource in &called.text.resources {
                 let lifecycle = lifecycle_of(configuration, module, &resource.lifecycle);
-                moves.declare(format!("{prefix}{resource}"), &resource.repeat, lifecycle);
+                let block = format!("{prefix}{resource}");
+                if let Some(meta) = called
+                    .text
+                    .provider_metas
+                    .get(&resource.provider.name.provider)
+                {
+                    moves.provider_metas.insert(block.clone(), meta.clone());
+                }
+                moves.declare(block, &resource.repeat, lifecycle);
             }
             for call in &called.text.calls {
                 moves.declare(format!("{prefix}module.{}", call.name), &call.repeat, None);
@@ -281,6 +292,19 @@ impl Moves {
     /// Returns true if a managed resource has a block, whatever its keys are.
     pub fn has_block(&self, name: &InstanceName) -> bool {
         self.blocks.contains_key(&without_keys(&segments(name)))
+    }
+
+    /// Returns the `provider_meta` that goes with the requests about an instance, as JSON.
+    pub fn provider_meta(&self, address: &Address, mode: Mode, type_name: &str) -> Option<&str> {
+        if self.provider_metas.is_empty() {
+            return None;
+        }
+
+        let mut path = segments(&InstanceName::parse(address, mode, type_name)?);
+        if mode == Mode::Data {
+            path.last_mut()?.kind = format!("data.{type_name}");
+        }
+        Some(self.provider_metas.get(&without_keys(&path))?)
     }
 
     /// Returns a rule that would move an instance away.

@@ -9,6 +9,7 @@ mod answers;
 mod case;
 mod expressions;
 mod program;
+mod requests;
 mod roots;
 mod suites;
 #[expect(dead_code, reason = "the suite uses the rest")]
@@ -38,6 +39,9 @@ fn checks() -> Vec<Trial> {
         trials.push(case_trial("roots", &case, roots::check).with_ignored_flag(needs_mirror));
         trials.push(case_trial("take_over", &case, roots::take_over).with_ignored_flag(true));
     }
+    for case in Case::all("requests") {
+        trials.push(case_trial("requests", &case, requests::check));
+    }
     for case in Case::all("suites") {
         let needs_mirror = case.needs_mirror();
         trials.push(case_trial("suites", &case, suites::check).with_ignored_flag(needs_mirror));
@@ -50,6 +54,9 @@ fn recordings() -> Vec<Trial> {
 
     for case in Case::all("roots") {
         trials.push(case_trial("roots", &case, roots::record));
+    }
+    for case in Case::all("requests") {
+        trials.push(case_trial("requests", &case, requests::record));
     }
     for case in Case::all("suites") {
         trials.push(case_trial("suites", &case, suites::record));

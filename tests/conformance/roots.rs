@@ -223,7 +223,7 @@ fn variable_flags(step: &Step) -> Vec<String> {
 }
 
 /// Changes the files that belong to a step, and returns their earlier contents.
-fn write_files<'a>(
+pub(crate) fn write_files<'a>(
     case: &'a Case,
     step: &Step,
     program: &Program,

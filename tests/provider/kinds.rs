@@ -3,6 +3,7 @@
 //! resource, and the function `join`.
 
 use crate::script::Rule;
+use crate::sets;
 use pravo_model::schema::{NestedBlock, Nesting};
 use pravo_model::{
     Attribute, AttributeKind, Block, Data, Function, Parameter, ProviderSchema, Schema, Type,
@@ -20,7 +21,7 @@ const NESTINGS: [(&str, Nesting); 5] = [
 ];
 
 /// The bundle of flags: `r`equired, `o`ptional, `c`omputed, `s`ensitive, `w`rite-only.
-fn attribute(name: &str, kind: Type, flags: &str) -> Attribute {
+pub(crate) fn attribute(name: &str, kind: Type, flags: &str) -> Attribute {
     let large = std::env::var("TEST_START").is_ok_and(|start| start == "large");
     Attribute {
         name: name.into(),
@@ -35,7 +36,7 @@ fn attribute(name: &str, kind: Type, flags: &str) -> Attribute {
     }
 }
 
-fn of(attributes: Vec<Attribute>) -> Block {
+pub(crate) fn of(attributes: Vec<Attribute>) -> Block {
     Block {
         attributes,
         ..Block::default()
@@ -51,6 +52,10 @@ fn nested() -> Vec<Attribute> {
 
 /// The schema of a resource.
 pub(crate) fn resource(name: &str, newer: bool) -> Schema {
+    if let Some(block) = sets::block(name) {
+        return Schema { version: 0, block };
+    }
+
     let texts = || Box::new(Type::String);
     if name == "fake_thing" {
         let block = of(vec![
@@ -157,6 +162,9 @@ pub(crate) fn offer(newer: bool, rule: &Rule) -> Offer {
     }
     let mut lookup = BTreeMap::from([("test_lookup".to_owned(), lookup)]);
     let can = |name: &str| rule.can.iter().any(|own| own == name);
+    if can("sets") {
+        resources.extend(sets::NAMES.map(|name| (name.into(), resource(name, newer))));
+    }
     if can("functions_only") {
         resources.clear();
         lookup.clear();

@@ -24,6 +24,7 @@ mod log;
 mod rsa;
 mod script;
 mod service;
+mod sets;
 mod tls;
 mod v5;
 

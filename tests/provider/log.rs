@@ -22,16 +22,36 @@ pub(crate) fn note(call: &str, mut said: Value) {
         .expect("the test has a place for the log");
 }
 
-/// A value as it was sent: that there was none at all differs from null.
+/// A value as it was sent, with its sets in their order. That there was none differs from null.
 pub(crate) fn sent(sent: Option<&DynamicValue>, kind: &Type) -> Value {
     match sent {
         None => json!({"$absent": true}),
         Some(sent) if sent.msgpack.is_empty() => json!({"$no_msgpack": true}),
-        Some(sent) => value::from_wire(Some(sent), kind).map_or_else(
+        Some(sent) => value::from_wire(Some(sent), &without_sets(kind)).map_or_else(
             |error| json!({"$error": error.to_string()}),
             |value| shown(&value),
         ),
     }
+}
+
+/// Returns a type with lists in place of sets. They have the same bytes, and are not sorted anew.
+fn without_sets(kind: &Type) -> Type {
+    match kind {
+        Type::List(inner) | Type::Set(inner) => Type::List(without_sets(inner).into()),
+        Type::Map(inner) => Type::Map(without_sets(inner).into()),
+        Type::Object(fields, optional) => {
+            let fields = fields
+                .iter()
+                .map(|(name, it)| (name.clone(), without_sets(it)));
+            Type::Object(fields.collect(), optional.clone())
+        }
+        other => other.clone(),
+    }
+}
+
+/// The `provider_meta` of a request.
+pub(crate) fn meta(meta: Option<&DynamicValue>) -> Value {
+    sent(meta, &crate::kinds::provider().block.implied_type())
 }
 
 /// Notes that a call was given up by the host before its answer.

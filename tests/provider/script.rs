@@ -30,7 +30,7 @@ pub(crate) struct Rule {
     pub(crate) until: Option<std::path::PathBuf>,
     /// Writes more than any pipe holds to all places that a plugin can write to.
     pub(crate) chatter: bool,
-    /// Writes this line to the log.
+    /// Writes this line to the log, as text or as JSON.
     pub(crate) log: Option<String>,
     /// Ends the process with this message.
     pub(crate) die: Option<String>,
@@ -59,7 +59,7 @@ pub(crate) struct Rule {
     /// Claims to be of the older kit, whose answers may differ from the configuration.
     pub(crate) legacy: bool,
     /// What the plugin can do besides the basic calls: `plan_destroy`, `schema_optional`, `meta`.
-    /// With `functions_only` it has no types.
+    /// With `functions_only` it has no types, and with `sets` it has further ones.
     pub(crate) can: Vec<String>,
     /// Further attributes of a `test_thing` or `test_lookup` that its schema calls sensitive.
     pub(crate) sensitive: Vec<String>,

@@ -1,9 +1,9 @@
 //! The calls of the provider.
 
 use crate::kinds::{self, fill};
-use crate::log::{Watch, note, sent};
+use crate::log::{Watch, meta, note, sent};
 use crate::script::{Rule, rule, shown, value as written};
-use crate::{beside, tls};
+use crate::{beside, sets, tls};
 use pravo_model::{Data, Schema, Type};
 use pravo_proto::tfplugin6::provider_server::Provider;
 use pravo_proto::tfplugin6::{self as wire, AttributePath, DynamicValue, attribute_path};
@@ -54,7 +54,12 @@ impl Service {
             chatter().await;
         }
         if let Some(line) = &rule.log {
-            eprintln!("[DEBUG] {line}");
+            let level = if line.starts_with('{') {
+                ""
+            } else {
+                "[DEBUG] "
+            };
+            eprintln!("{level}{line}");
         }
         if let Some(message) = &rule.die {
             eprintln!("{message}");
@@ -206,10 +211,11 @@ impl Provider for Service {
             version: 1,
             identity_attributes: vec![attribute],
         };
+        let kinds = ["fake_thing", "test_thing"].into_iter().chain(sets::NAMES);
         let one = |kind: &str| (kind.to_owned(), schema.clone());
         Ok(Response::new(
             wire::get_resource_identity_schemas::Response {
-                identity_schemas: ["fake_thing", "test_thing"].map(one).into(),
+                identity_schemas: kinds.map(one).collect(),
                 diagnostics: vec![],
             },
         ))
@@ -329,6 +335,7 @@ impl Provider for Service {
             json!({
                 "state": sent(request.current_state.as_ref(), &object),
                 "private": request.private,
+                "meta": meta(request.provider_meta.as_ref()),
                 "identity": identified(request.current_identity.as_ref()),
             }),
         );
@@ -370,7 +377,7 @@ impl Provider for Service {
                 "proposed": sent(request.proposed_new_state.as_ref(), &object),
                 "config": sent(request.config.as_ref(), &object),
                 "private": request.prior_private,
-                "meta": request.provider_meta.as_ref().map(|meta| &meta.msgpack),
+                "meta": meta(request.provider_meta.as_ref()),
                 "identity": identified(request.prior_identity.as_ref()),
             }),
         );
@@ -416,6 +423,7 @@ impl Provider for Service {
                 "planned": sent(request.planned_state.as_ref(), &object),
                 "config": sent(request.config.as_ref(), &object),
                 "private": request.planned_private,
+                "meta": meta(request.provider_meta.as_ref()),
                 "identity": identified(request.planned_identity.as_ref()),
             }),
         );
@@ -428,6 +436,7 @@ impl Provider for Service {
         let made = |kind: &Type| match kind {
             Type::String => Data::from(format!("made-{name}")),
             Type::Number => 1.into(),
+            Type::Set(_) => Data::List(vec!["made".into()]),
             _ => Data::Null,
         };
         let unknown = |value: &Data| *value == Data::Unknown;
@@ -492,7 +501,10 @@ impl Provider for Service {
         let config = read(request.config.as_ref(), &object)?;
         note(
             "data",
-            json!({"config": sent(request.config.as_ref(), &object)}),
+            json!({
+                "config": sent(request.config.as_ref(), &object),
+                "meta": meta(request.provider_meta.as_ref()),
+            }),
         );
         let rule = rule_of("data", &config);
         self.obey(&rule).await?;

@@ -1,12 +1,11 @@
 //! An estate whose plugin is the provider of the tests.
 
 use crate::install::platform;
-use crate::world::{PRAVO, World, text};
+use crate::world::{PRAVO, World, provider, text};
 use serde_json::{Value, json};
 use std::cell::Cell;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
@@ -26,22 +25,6 @@ provider "test" {
 const HEAD: &str = "package main\n\nimport \"pravo.dev/providers/acme/test\"\n\
                     import \"pravo.dev/pravo\"\n#Output: pravo.#Output\n\n\
                     $test: test.#Provider & {endpoint: \"here\", token: \"t\"}\n";
-
-/// The provider, which plain `cargo test` builds beside the program. A run of this suite alone does
-/// not, and would test with an older one.
-pub(crate) fn provider() -> PathBuf {
-    let built = Path::new(PRAVO).with_file_name("examples/test-provider");
-    let changed = |path: &Path| fs::metadata(path).and_then(|about| about.modified()).ok();
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/provider");
-    let sources = fs::read_dir(sources).unwrap();
-    let newest = sources.filter_map(|entry| changed(&entry.unwrap().path()));
-    assert!(
-        changed(&built) >= newest.max(),
-        "run `cargo build --example test-provider`, which builds {}",
-        built.display()
-    );
-    built
-}
 
 /// An estate whose plugin is the provider of the tests.
 pub(crate) struct Estate {

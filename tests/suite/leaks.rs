@@ -358,3 +358,31 @@ fn no_export_and_no_answer_to_an_agent_has_a_secret() {
         r#""total":0"#,
     );
 }
+
+#[test]
+fn the_bodies_in_a_plugins_log_need_their_own_variable() {
+    let thing = "a: $test.#Resource.test_thing & {name: \"a\", token: \"hush-token\"}";
+    let mut estate = Estate::new("6", thing);
+    let line = json!({
+        "@message": "HTTP Request Sent",
+        "rpc.method": "CreateUser",
+        "http.url": "https://ada:unseen@cloud.test/users/hush-token?signature=unseen",
+        "http.request.body": "unseen and hush-token",
+    });
+    estate.rules = json!([{"call": "plan", "log": line.to_string()}]);
+    let log = |shows_secrets| {
+        let mut plan = estate.command(&["plan"]);
+        plan.env("TF_LOG", "debug")
+            .env("PRAVO_LOG_SECRETS", shows_secrets);
+        text(&plan.output().unwrap().stderr)
+    };
+
+    let usual = log("");
+    has(
+        &usual,
+        "rpc.method=CreateUser http.url=https://cloud.test/users/(sensitive)",
+    );
+    has(&usual, "PRAVO_LOG_SECRETS=1 shows them");
+    assert!(!usual.contains("unseen"), "{usual}");
+    has(&log("1"), "http.request.body=unseen and (sensitive)");
+}

@@ -16,6 +16,22 @@ pub(crate) const KEYS: (&str, &str) = ("pravo-test", "pravo-test-secret");
 /// The key that `.ci/stores` gives the account on Azurite.
 const AZURE_KEY: &str = "cHJhdm8tdGVzdC1zZWNyZXQ=";
 
+/// The provider, which plain `cargo test` builds beside the program. A run of this suite alone does
+/// not, and would test with an older one.
+pub(crate) fn provider() -> PathBuf {
+    let built = Path::new(PRAVO).with_file_name("examples/test-provider");
+    let changed = |path: &Path| fs::metadata(path).and_then(|about| about.modified()).ok();
+    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/provider");
+    let sources = fs::read_dir(sources).unwrap();
+    let newest = sources.filter_map(|entry| changed(&entry.unwrap().path()));
+    assert!(
+        changed(&built) >= newest.max(),
+        "run `cargo build --example test-provider`, which builds {}",
+        built.display()
+    );
+    built
+}
+
 /// An empty directory that goes when the test ends.
 pub(crate) struct World {
     /// The directory.

@@ -258,6 +258,7 @@ impl Run<'_> {
         };
         let request = ApplyRequest {
             type_name: client.type_name.to_owned(),
+            meta: client.meta.map(str::to_owned),
             prior: prior.data.clone(),
             planned: proposal.planned.clone(),
             config: config.clone(),

@@ -154,6 +154,7 @@ impl Run<'_> {
             }
         };
         Ok(Within {
+            meta: self.provider_meta().map(str::to_owned),
             plugin: self.plugin(&provider, &record.origin.provider).await?,
             named: self.context.graph.named(&record.origin.provider).to_owned(),
             typed,
@@ -232,6 +233,7 @@ impl Run<'_> {
         self.confirm_lock().await?;
         let request = ApplyRequest {
             type_name: asked.type_name.to_owned(),
+            meta: asked.meta.map(str::to_owned),
             prior: object.data,
             planned: Data::Null,
             config: Data::Null,
@@ -260,6 +262,7 @@ impl Run<'_> {
 struct Within {
     plugin: ProviderHandle,
     named: String,
+    meta: Option<String>,
     typed: Arc<TypedSchema>,
     provider: ProviderNow,
 }
@@ -271,6 +274,7 @@ impl Within {
             type_name: &record.origin.type_name,
             typed: &self.typed,
             named: &self.named,
+            meta: self.meta.as_deref(),
         }
     }
 }

@@ -37,6 +37,7 @@ impl Run<'_> {
             type_name: &stored.origin.type_name,
             typed: &typed,
             named,
+            meta: self.provider_meta(),
         };
 
         let planned_state = Arc::clone(&self.work.subject.planned_state);
@@ -88,6 +89,7 @@ impl Run<'_> {
     ) -> Result<(), StepFailure> {
         let request = ApplyRequest {
             type_name: client.type_name.to_owned(),
+            meta: client.meta.map(str::to_owned),
             prior: prior.data.clone(),
             planned: Data::Null,
             config: Data::Null,

@@ -138,7 +138,15 @@ impl<'a> Run<'a> {
             type_name: &resource_type.type_name,
             typed: &node.typed,
             named: self.context.graph.named(&resource_type.source),
+            meta: self.provider_meta(),
         }
+    }
+
+    /// Returns the `provider_meta` of the node's module, as JSON.
+    pub(super) fn provider_meta(&self) -> Option<&'a str> {
+        let change = &self.work.subject.change;
+        let blocks = &self.context.graph.undeclared;
+        blocks.provider_meta(self.address, change.mode, &change.type_name)
     }
 
     async fn provide_own_ephemerals(&self) -> Result<(), StepFailure> {

@@ -32,13 +32,7 @@ pub(super) async fn import(
         return Ok(());
     };
     let id = key.to_string();
-    let named = context.graph.named(&work.source);
-    let asked = ResourceClient {
-        plugin,
-        type_name: &work.type_name,
-        typed: &work.typed,
-        named,
-    };
+    let asked = work.client(context, plugin);
     if !task.provider.is_known() {
         return Err(RunError::failed(format!(
             "{}: can't be imported before the configuration of its provider {} is known; apply \

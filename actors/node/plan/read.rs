@@ -9,6 +9,7 @@ use pravo_plan::Action;
 use pravo_plan::drift::{ReadBack, ReadResult, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
 use pravo_plan::reach::ReadCause;
+use pravo_spec::NodeView;
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]
@@ -162,6 +163,9 @@ impl PriorObject {
         {
             found = ReadResult::Differs;
         }
+        if found == ReadResult::Same && self.is_news_to_references(context, work, recorded) {
+            found = ReadResult::Alike;
+        }
         refreshed.found = Some(found);
         let read = ReadBack {
             found,
@@ -197,6 +201,19 @@ impl PriorObject {
         };
         refreshed.update_record(stored, next, done);
         Ok(())
+    }
+
+    /// Returns true if an object that has not drifted still gives references another value. Many
+    /// providers return null for unset tags after a create, and `{}` from then on, and a `lookup`
+    /// works only on the latter. CUE keeps the recorded value, since a specification may test it.
+    fn is_news_to_references(
+        &self,
+        context: &NodeContext,
+        work: &PlanWork,
+        recorded: &Data,
+    ) -> bool {
+        let is_in_terraform = |index| context.graph.dependents_see(index) == NodeView::Object;
+        work.index.is_some_and(is_in_terraform) && !recorded.means(&self.object.data)
     }
 
     /// Warns of a resource that is not found under a changed provider configuration.

@@ -3,8 +3,9 @@
 use crate::evaluator::state::{PassInputs, ProviderNow};
 use crate::graph::TypedSchema;
 use crate::named_files::are_unchanged;
+use crate::node::ask::ResourceClient;
 use crate::node::context::NodeContext;
-use crate::provider::ProviderRef;
+use crate::provider::{ProviderHandle, ProviderRef};
 use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
@@ -37,6 +38,22 @@ pub(crate) struct PlanWork {
 }
 
 impl PlanWork {
+    /// Returns the client that makes the calls.
+    pub(super) fn client<'a>(
+        &'a self,
+        context: &'a NodeContext,
+        plugin: &'a ProviderHandle,
+    ) -> ResourceClient<'a> {
+        let blocks = &context.graph.undeclared;
+        ResourceClient {
+            plugin,
+            type_name: &self.type_name,
+            typed: &self.typed,
+            named: context.graph.named(&self.source),
+            meta: blocks.provider_meta(&self.address, self.mode, &self.type_name),
+        }
+    }
+
     /// Returns true if the provider is configured differently than when the record was written.
     pub(super) fn has_other_provider_config(&self) -> bool {
         let provider = self.aim.provider();

@@ -13,7 +13,7 @@ use crate::supervision::{ActorKind, post};
 use crate::transaction::{Advance, Note};
 use actix::Addr;
 use pravo_model::{Action, Event, TouchedNode};
-use pravo_plan::order::{Step, StepOrder};
+use pravo_plan::order::{Outage, Step, StepOrder};
 use pravo_plan::propagation::{Propagation, VisitReason};
 use std::collections::HashMap;
 
@@ -24,14 +24,19 @@ impl ApplyRun<'_> {
         let most_running = self.context.parallelism.saturating_mul(2);
         let mut propagation = Propagation::of_steps(order);
         let mut step_of_job = HashMap::new();
+        let mut is_doomed = vec![false; order.steps.len()];
 
         loop {
             while step_of_job.len() < most_running
                 && let Some((step, visit)) = propagation.next_visit()
             {
-                let is_blocked =
-                    visit == VisitReason::Blocked || self.context.cancellation.is_set();
-                match self.start_step(order.steps[step], is_blocked).await {
+                let outage = order.outages[step];
+                // An old object stays if it is clear by now that its replacement won't come.
+                let is_blocked = visit == VisitReason::Blocked
+                    || self.context.cancellation.stops_step(outage)
+                    || order.replacement_of(step).is_some_and(|it| is_doomed[it]);
+
+                match self.start_step(order.steps[step], outage, is_blocked).await {
                     Some(index) => {
                         step_of_job.insert(index, step);
                     }
@@ -58,6 +63,7 @@ impl ApplyRun<'_> {
                 propagation.finish_unchanged(step);
             } else {
                 propagation.finish_failed(step);
+                order.block_after(step, &mut is_doomed);
             }
             self.add_report(index, report).await;
         }
@@ -65,7 +71,12 @@ impl ApplyRun<'_> {
 
     /// Sends a step to its node. Returns the index of the job, or `None` if the step needs no work
     /// or is blocked.
-    async fn start_step(&mut self, step: Step, is_blocked: bool) -> Option<usize> {
+    async fn start_step(
+        &mut self,
+        step: Step,
+        outage: Option<Outage>,
+        is_blocked: bool,
+    ) -> Option<usize> {
         let (index, part) = match step {
             Step::Pass => return None,
             Step::End(index) => (index, ChangePart::End),
@@ -87,7 +98,7 @@ impl ApplyRun<'_> {
         }
 
         let node = waiting_node.or_else(|| self.spawn_node(index))?;
-        post(&node, ApplyStep(part));
+        post(&node, ApplyStep { part, outage });
 
         let job = &mut self.jobs[index];
         if job.first_part == Some(part) {

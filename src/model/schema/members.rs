@@ -1,6 +1,6 @@
 //! One view of blocks and of attributes with a nested type, for code that treats them alike.
 
-use super::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
+use super::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
 
 /// The schema of one object.
 #[derive(Clone, Copy, Debug)]
@@ -28,6 +28,16 @@ impl<'a> ObjectSchema<'a> {
             attributes,
             blocks: &[],
         }
+    }
+
+    /// Returns the type of the object.
+    pub fn implied_type(self) -> Type {
+        let of_attribute = |it: &Attribute| (it.name.clone(), it.kind.implied_type());
+        let of_block = |it: &NestedBlock| (it.name.clone(), it.implied_type());
+
+        let attributes = self.attributes.iter().map(of_attribute);
+        let members = attributes.chain(self.blocks.iter().map(of_block));
+        Type::Object(members.collect(), Vec::new())
     }
 
     /// Returns the name, the nesting and the schema of each member that holds further objects.

@@ -1,6 +1,7 @@
 //! Computes the steps of an apply and their order.
 
 use super::groups::{Barrier, barriers};
+use super::outages::{self, Outage};
 use super::through::through;
 use super::{Edges, Graph, closure, components, sorted};
 use pravo_model::Address;
@@ -74,10 +75,32 @@ pub enum Step {
 pub struct StepOrder {
     /// The steps, those of the first task first.
     pub steps: Vec<Step>,
+    /// For each step, the outage that it is a part of.
+    pub outages: Vec<Option<Outage>>,
     /// For each step, those that it waits for.
     pub(crate) before: Edges,
     /// For each step, those that wait for it.
     pub(crate) after: Edges,
+}
+
+impl StepOrder {
+    /// Marks in `is_blocked` all steps that wait for a failed one, directly or not.
+    pub fn block_after(&self, failed: usize, is_blocked: &mut [bool]) {
+        let mut open = self.after[failed].to_vec();
+        while let Some(step) = open.pop() {
+            if !std::mem::replace(&mut is_blocked[step], true) {
+                open.extend(&self.after[step]);
+            }
+        }
+    }
+
+    /// Returns the step that creates the replacement, if this one destroys an old object.
+    pub fn replacement_of(&self, step: usize) -> Option<usize> {
+        let Step::End(task) = self.steps[step] else {
+            return None;
+        };
+        (self.steps[make_of(task)] != Step::Pass).then(|| make_of(task))
+    }
 }
 
 /// The reason why one step waits for another. To break a cycle, the reasons listed first are
@@ -119,7 +142,7 @@ pub(super) struct Edge {
 /// - With `create_before_destroy`, the new object is created, then dependents are updated, and then
 ///   the old object is destroyed.
 /// - If the rules above allow it, an object is destroyed before its dependencies are updated, and
-///   after everything that its replacement reads is created.
+///   after everything that its replacement waits for.
 /// - If they allow it, an object is also destroyed before its successor is created, and before a
 ///   data source that depended on it is read.
 ///
@@ -181,6 +204,11 @@ pub fn apply_order(
         names.dedup();
         return Err(names);
     }
+
+    let outages = outages::add(tasks, count, &mut edges);
+    let count = outages.len();
+    let (before, after) = neighbours(count, &edges);
+
     let mut steps = Vec::with_capacity(count);
     for (at, task) in tasks.iter().enumerate() {
         let end = task.step_kind.ends().then_some(Step::End(at));
@@ -190,6 +218,7 @@ pub fn apply_order(
     steps.resize(count, Step::Pass);
     Ok(StepOrder {
         steps,
+        outages,
         before,
         after,
     })

@@ -5,13 +5,37 @@
 //! that the configuration decides.
 
 use super::{inside, is_left_to_provider};
-use pravo_model::Data;
 use pravo_model::schema::{Attribute, AttributeKind, Nesting, ObjectSchema};
-use std::collections::HashMap;
+use pravo_model::{Data, Type, set_order};
+use std::collections::{HashMap, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+/// Returns the prior element for each configured one. None serves twice.
+///
+/// Both sides take turns in OpenTofu's order, in which null is last. So `{subnet = "a", ip = "x"}`
+/// gets its prior element before `{subnet = "a"}` can take it, which would fit any `ip`.
+pub(super) fn counterparts<'a>(
+    members: ObjectSchema<'a>,
+    prior: &'a [Data],
+    configured: &[Data],
+) -> Vec<Option<&'a Data>> {
+    let mut found = vec![None; configured.len()];
+    if prior.is_empty() || configured.is_empty() {
+        return found;
+    }
+
+    let kind = members.implied_type();
+    let order = set_order::indexes_of(prior, &kind).into_iter();
+    let mut olds = PriorSet::new(members, order.map(|index| &prior[index]));
+    for index in set_order::indexes_of(configured, &kind) {
+        let new = &configured[index];
+        found[index] = olds.take_first(new, |old| is_unchanged(members, old, new));
+    }
+    found
+}
+
 /// The positions of elements, by a hash of some of their attributes.
-type Index = HashMap<u64, Vec<usize>>;
+type Index = HashMap<u64, VecDeque<usize>>;
 
 /// The prior elements of a set, each of which is handed out once.
 pub(super) struct PriorSet<'a> {
@@ -23,18 +47,15 @@ pub(super) struct PriorSet<'a> {
 }
 
 impl<'a> PriorSet<'a> {
-    pub(super) fn new(members: ObjectSchema<'a>, elements: &'a [Data]) -> Self {
+    pub(super) fn new(
+        members: ObjectSchema<'a>,
+        elements: impl IntoIterator<Item = &'a Data>,
+    ) -> Self {
         Self {
             members,
-            elements: elements.iter().map(Some).collect(),
+            elements: elements.into_iter().map(Some).collect(),
             indexes: HashMap::new(),
         }
-    }
-
-    /// Takes the first element that `configured` leaves unchanged.
-    pub(super) fn take(&mut self, configured: &Data) -> Option<&'a Data> {
-        let members = self.members;
-        self.take_first(configured, |old| is_unchanged(members, old, configured))
     }
 
     /// Takes the first element that agrees with the plain attributes of `configured`, and `fits`.
@@ -48,8 +69,10 @@ impl<'a> PriorSet<'a> {
         let index = self.indexes.entry(names);
         let index = index.or_insert_with_key(|names| index_by(&self.elements, names));
 
-        let mut positions = index.get(&wanted)?.iter();
-        positions.find_map(|position| self.elements[*position].take_if(|old| fits(old)))
+        let positions = index.get_mut(&wanted)?;
+        let fits = |position: &usize| self.elements[*position].is_some_and(&fits);
+        let position = positions.remove(positions.iter().position(fits)?)?;
+        self.elements[position].take()
     }
 }
 
@@ -62,9 +85,16 @@ fn deciding_names<'a>(members: ObjectSchema<'a>, configured: &Data) -> Vec<&'a s
 
     let plain = members.attributes.iter().filter(|it| is_plain(&it.kind));
     plain
-        .filter(|it| !is_left_to_provider(it, inside(configured, &it.name)))
+        .filter(|it| !may_differ(it, inside(configured, &it.name)))
         .map(|it| it.name.as_str())
         .collect()
+}
+
+/// Returns true if a counterpart may have any value for an attribute. An inner set has to be equal
+/// even if it is computed: an element from which the user has removed it would inherit it again.
+fn may_differ(attribute: &Attribute, configured: &Data) -> bool {
+    is_left_to_provider(attribute, configured)
+        && !matches!(attribute.kind, AttributeKind::Value(Type::Set(_)))
 }
 
 fn index_by(elements: &[Option<&Data>], names: &[&str]) -> Index {
@@ -72,7 +102,7 @@ fn index_by(elements: &[Option<&Data>], names: &[&str]) -> Index {
     for (position, element) in elements.iter().enumerate() {
         if let Some(element) = element {
             let hash = hash_of(element, names);
-            index.entry(hash).or_default().push(position);
+            index.entry(hash).or_default().push_back(position);
         }
     }
     index
@@ -98,7 +128,7 @@ fn is_unchanged(members: ObjectSchema<'_>, old: &Data, configured: &Data) -> boo
     let keeps_value = |attribute: &Attribute| {
         let new = inside(configured, &attribute.name);
         matches!(attribute.kind, AttributeKind::Nested(..))
-            || is_left_to_provider(attribute, new)
+            || may_differ(attribute, new)
             || inside(old, &attribute.name).means(new)
     };
     let keeps_objects = |(name, nesting, inner)| {

@@ -1,6 +1,7 @@
 //! Tests for each merge rule, at each kind of nesting.
 
-use super::{PriorSet, empty_value, inherit_each, proposed_new};
+use super::sets::PriorSet;
+use super::{empty_value, inherit_each, proposed_new};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
 use pravo_model::Data;
 use pravo_model::schema::{AttributeKind, Block, Nesting, ObjectSchema, Type};

@@ -2,7 +2,7 @@
 
 use super::answer::{capabilities, end_at_sets, to_wire, warnings};
 use crate::error::CallError;
-use crate::request::ReadData;
+use crate::request::{DataRequest, ReadData};
 use crate::{Client, object};
 use pravo_model::{Data, Diagnostic};
 use pravo_proto::tfplugin6 as wire;
@@ -34,14 +34,17 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the plugin reports errors, the call fails, or the result is null or unknown.
-    pub async fn read_data(&self, type_name: &str, config: &Data) -> Result<ReadData, CallError> {
+    pub async fn read_data(&self, request: &DataRequest) -> Result<ReadData, CallError> {
+        let DataRequest {
+            type_name, config, ..
+        } = request;
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.data_sources, "data source", type_name)?;
         let of = schema.block.implied_type();
         let request = wire::read_data_source::Request {
             type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
-            provider_meta: self.meta(&offer)?,
+            provider_meta: self.meta(&offer, request.meta.as_deref())?,
             client_capabilities: capabilities(),
         };
         let answer = self.call("ReadDataSource", request).await?;

@@ -95,12 +95,21 @@ impl Client {
         })
     }
 
-    /// Returns the `provider_meta` for a call: a null of its type, if the plugin has one.
-    pub(super) fn meta(&self, offer: &Offer) -> Result<Option<wire::DynamicValue>, CallError> {
-        match &offer.meta {
-            None => Ok(None),
-            Some(meta) => to_wire("provider_meta", &Data::Null, &meta.block.implied_type()),
-        }
+    /// Encodes the `provider_meta` of a call. A plugin with a schema for it needs at least a null.
+    pub(super) fn meta(
+        &self,
+        offer: &Offer,
+        given: Option<&str>,
+    ) -> Result<Option<wire::DynamicValue>, CallError> {
+        let Some(schema) = &offer.meta else {
+            return Ok(None);
+        };
+
+        let what = "the provider_meta block";
+        let kind = schema.block.implied_type();
+        let value = pravo_proto::json::from_bytes(given.unwrap_or("null").as_bytes(), &kind)
+            .map_err(|error| CallError::Value { what, error })?;
+        to_wire(what, &value, &kind)
     }
 
     /// Checks the provider's configuration, unknown values included. Returns warnings.

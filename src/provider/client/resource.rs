@@ -92,7 +92,7 @@ impl Client {
             type_name: type_name.to_owned(),
             current_state: to_wire("the object", &request.state, &of)?,
             private: request.private.clone(),
-            provider_meta: self.meta(&offer)?,
+            provider_meta: self.meta(&offer, request.meta.as_deref())?,
             client_capabilities: capabilities(),
             current_identity: self.identity_to_wire(type_name, identity).await?,
         };
@@ -132,7 +132,7 @@ impl Client {
             proposed_new_state: to_wire("the proposed object", &request.proposed, &of)?,
             config: to_wire("the configuration", &request.config, &of)?,
             prior_private: request.private.clone(),
-            provider_meta: self.meta(&offer)?,
+            provider_meta: self.meta(&offer, request.meta.as_deref())?,
             client_capabilities: capabilities(),
             prior_identity: self.identity_to_wire(type_name, identity).await?,
         };
@@ -141,6 +141,8 @@ impl Client {
         let warnings = warnings(end_at_sets(answer.diagnostics, &of))?;
         self.refuse_deferral(answer.deferred)?;
         let planned = self.read_value("a plan", answer.planned_state.as_ref(), &of)?;
+        // The legacy SDK gets no leniency here: the value would be planned again and again.
+        self.refuse_write_only(&schema.block, &planned)?;
         let paths = answer.requires_replace.iter();
         Ok(Planned {
             planned,
@@ -171,7 +173,7 @@ impl Client {
             planned_state: to_wire("the planned object", &request.planned, &of)?,
             config: to_wire("the configuration", &request.config, &of)?,
             planned_private: request.private.clone(),
-            provider_meta: self.meta(&offer)?,
+            provider_meta: self.meta(&offer, request.meta.as_deref())?,
             planned_identity: self.identity_to_wire(type_name, identity).await?,
         };
         let answer = self.call("ApplyResourceChange", request).await?;

@@ -1,13 +1,18 @@
 //! Reads a plugin's output. It is always read to the end, because a plugin blocks if nobody reads
 //! it.
 
-use serde_json::Value;
+use super::log_fields::{self, LogDetail, SHOW_ALL};
+use serde_json::{Map, Value};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt};
 
 /// The longest piece of a line that is looked at, in bytes.
 pub(crate) const MAX_LINE: usize = 64 * 1024;
+/// The longest line of a logger that is read, in bytes. It may hold the body of a request.
+const MAX_JSON_LINE: usize = 16 << 20;
+/// The start of such a line.
+const JSON_START: &str = "{\"";
 /// The number of lines that are kept to explain an exit.
 const KEPT: usize = 20;
 /// The number of characters that are kept of each line.
@@ -71,6 +76,8 @@ enum Level {
 struct Line {
     level: Level,
     text: String,
+    /// The further fields of a line in JSON.
+    fields: Map<String, Value>,
 }
 
 /// Reads the error output to its end, a line at a time, and keeps the last lines. Where the log is
@@ -79,18 +86,48 @@ pub(crate) async fn read_log(
     output: impl AsyncRead + Unpin,
     tail: Tail,
     plugin: String,
-    log: bool,
+    detail: LogDetail,
 ) {
     let mut output = tokio::io::BufReader::new(output);
-    while let Some(piece) = next_line(&mut output).await {
+    let mut has_named_variable = false;
+
+    while let Some(piece) = next_log_line(&mut output).await {
         let Some(line) = understand(&String::from_utf8_lossy(&piece)) else {
             continue;
         };
         tail.add(&line);
-        if log {
-            emit(&plugin, &line);
+        if detail == LogDetail::Off {
+            continue;
+        }
+
+        let (fields, has_hidden) = log_fields::text(&line.fields, detail);
+        if has_hidden && !std::mem::replace(&mut has_named_variable, true) {
+            let note = format!(
+                "bodies, headers and other fields of this plugin's log are hidden, because they \
+                 may hold secrets; {SHOW_ALL}=1 shows them"
+            );
+            emit(&plugin, Level::Warning, &note);
+        }
+        emit(&plugin, line.level, &(line.text + &fields));
+    }
+}
+
+/// Like [`next_line`], but never cuts a line in JSON. Its pieces would pass for plain text, and
+/// show the very fields that have to be hidden.
+async fn next_log_line(output: &mut (impl AsyncBufRead + Unpin)) -> Option<Vec<u8>> {
+    let mut line = next_line(output).await?;
+    let mut is_whole = line.ends_with(b"\n") || !line.starts_with(JSON_START.as_bytes());
+
+    while !is_whole && let Some(piece) = next_line(output).await {
+        is_whole = piece.ends_with(b"\n");
+        if line.len() <= MAX_JSON_LINE {
+            line.extend(piece);
         }
     }
+    if line.len() > MAX_JSON_LINE {
+        return Some(b"[WARN] a line of the plugin's log is too long to show".into());
+    }
+    Some(line)
 }
 
 /// Returns the next line, or a piece of one that is too long; nothing at the end.
@@ -115,7 +152,7 @@ fn understand(line: &str) -> Option<Line> {
     if line.is_empty() {
         return None;
     }
-    if let Ok(Value::Object(fields)) = serde_json::from_str(line) {
+    if let Ok(Value::Object(mut fields)) = serde_json::from_str(line) {
         let text = |name: &str| fields.get(name).and_then(Value::as_str);
         if let Some(message) = text("@message") {
             let level = text("@level").and_then(level).unwrap_or(Level::Debug);
@@ -123,20 +160,24 @@ fn understand(line: &str) -> Option<Line> {
                 Some(error) => format!("{message}: {error}"),
                 None => message.to_owned(),
             };
-            return Some(Line { level, text });
+            fields.shift_remove("error");
+            return Some(Line {
+                level,
+                text,
+                fields,
+            });
         }
     }
     let tagged = line.strip_prefix('[').and_then(|rest| rest.split_once(']'));
     let tagged = tagged.and_then(|(tag, text)| Some((level(&tag.to_lowercase())?, text)));
-    Some(match tagged {
-        Some((level, text)) => Line {
-            level,
-            text: text.trim_start().to_owned(),
-        },
-        None => Line {
-            level: Level::Plain,
-            text: line.to_owned(),
-        },
+    let (level, text) = match tagged {
+        Some((level, text)) => (level, text.trim_start()),
+        None => (Level::Plain, line),
+    };
+    Some(Line {
+        level,
+        text: text.to_owned(),
+        fields: Map::new(),
     })
 }
 
@@ -151,9 +192,8 @@ fn level(name: &str) -> Option<Level> {
     })
 }
 
-fn emit(plugin: &str, line: &Line) {
-    let text = line.text.as_str();
-    match line.level {
+fn emit(plugin: &str, level: Level, text: &str) {
+    match level {
         Level::Trace => tracing::trace!(target: "pravo::plugin", plugin, "{text}"),
         Level::Debug | Level::Plain => tracing::debug!(target: "pravo::plugin", plugin, "{text}"),
         Level::Info => tracing::info!(target: "pravo::plugin", plugin, "{text}"),

@@ -1,6 +1,7 @@
 //! Starts a plugin's process, and watches for its exit.
 
 use super::exec;
+use super::log_fields::LogDetail;
 use super::output::{self, Tail};
 use std::io::{self, IsTerminal};
 use std::process::{ExitStatus, Stdio};
@@ -71,7 +72,7 @@ impl Process {
     pub(crate) async fn start(
         mut command: Command,
         plugin: &str,
-        log: bool,
+        log: LogDetail,
         terminal: bool,
     ) -> io::Result<(Self, ChildStdout)> {
         command

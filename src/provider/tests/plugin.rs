@@ -245,6 +245,7 @@ async fn an_object_lives_and_dies_in_both_versions() {
             state: checked.state.clone(),
             private: applied.private,
             identity: applied.identity,
+            meta: None,
         };
         let read = client.read(&request).await.unwrap();
         assert_eq!(read.private[0], 255);

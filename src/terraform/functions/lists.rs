@@ -288,13 +288,13 @@ fn match_keys(call: &Call<'_>) -> Result<Value> {
 
     let lists = common_type(&call.arguments[1..])?;
     let kind = types::element(&lists).unwrap_or(&Dynamic);
-    let identities = |at: usize| -> Result<Vec<String>> {
+    let identities = |at: usize| -> Result<Vec<_>> {
         call.items(at)?
             .iter()
             .map(|key| Ok(identity(&convert(key, kind)?)))
             .collect()
     };
-    let wanted = HashSet::<String>::from_iter(identities(2)?);
+    let wanted = HashSet::<_>::from_iter(identities(2)?);
 
     let pairs = call.items(0)?.iter().zip(identities(1)?);
     Ok(like_first(

@@ -71,7 +71,7 @@ fn filtered(call: &Call<'_>, is_in_others: bool) -> Result<Value> {
     let kind = element_type(call)?;
     let mut items = elements(call, 0, &kind)?;
     for at in 1..call.arguments.len() {
-        let others = HashSet::<String>::from_iter(elements(call, at, &kind)?.iter().map(identity));
+        let others = HashSet::<_>::from_iter(elements(call, at, &kind)?.iter().map(identity));
         items.retain(|item| others.contains(&identity(item)) == is_in_others);
     }
     Ok(Value::set(kind, items))

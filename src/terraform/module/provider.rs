@@ -1,11 +1,14 @@
 //! Reads `provider` blocks, `required_providers`, and the references to configurations.
 
 use super::Module;
+use crate::data::to_plain;
 use crate::error::Result;
+use crate::expression::constant;
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Kind;
 use pravo_model::terraform::full_source;
+use pravo_model::{Data, Entries, json};
 use std::fmt;
 
 pub(crate) use pravo_model::mock::BUILT_IN;
@@ -168,4 +171,17 @@ impl fmt::Display for LocalName {
             None => f.write_str(&self.provider),
         }
     }
+}
+
+/// Returns the arguments of a `provider_meta` block as JSON. They have to be constants.
+pub(super) fn read_meta(block: Block) -> Result<String> {
+    let mut entries = Entries::new();
+    for argument in block.body.into_arguments()? {
+        entries.insert(argument.name, to_plain(&constant(&argument.value)?)?);
+    }
+
+    let json = json::to_plain(&Data::Map(entries));
+    Ok(json
+        .map_err(|error| block.span.invalid(error.to_string()))?
+        .to_string())
 }

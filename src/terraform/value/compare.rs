@@ -3,8 +3,10 @@
 use super::{Data, Value};
 use crate::number::Number;
 use crate::types;
-use pravo_cue::builtin::quote_go;
+use pravo_model::set_order::{self, Element, Numeral, Shape};
+use std::cmp::Ordering;
 use std::collections::HashSet;
+use std::sync::Arc;
 
 /// Returns the result of `==`, or `None` if that is not known yet. Nothing is converted.
 pub(crate) fn equals(left: &Value, right: &Value) -> Option<bool> {
@@ -60,70 +62,77 @@ fn all_equal<'a>(pairs: impl Iterator<Item = (&'a Value, &'a Value)>) -> Option<
     Some(true)
 }
 
-/// Returns a text that two known values of one type share only if they are equal.
-pub(crate) fn identity(value: &Value) -> String {
-    let digits = |number: &Number| {
-        number
-            .to_integer()
-            .map_or_else(|| number.to_string(), |it| it.to_string())
-    };
-    outline(value, digits)
+/// A key that two known values of one type share only if they are equal.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) enum Identity {
+    Null,
+    Unknown,
+    Bool(bool),
+    Number(String),
+    String(Arc<str>),
+    Sequence(Vec<Self>),
+    Mapping(Vec<(String, Self)>),
+}
+
+pub(crate) fn identity(value: &Value) -> Identity {
+    match value.data() {
+        Data::Null(_) => Identity::Null,
+        Data::Unknown(_) => Identity::Unknown,
+        Data::Bool(flag) => Identity::Bool(*flag),
+        Data::Number(number) => Identity::Number(match number.to_integer() {
+            Some(integer) => integer.to_string(),
+            None => number.to_string(),
+        }),
+        Data::String(text) => Identity::String(Arc::clone(text)),
+        Data::Sequence(all) => Identity::Sequence(all.elements.iter().map(identity).collect()),
+        Data::Mapping(all) => {
+            let entries = all.elements.iter();
+            Identity::Mapping(
+                entries
+                    .map(|(key, it)| (key.clone(), identity(it)))
+                    .collect(),
+            )
+        }
+    }
 }
 
 /// Removes duplicates, and sorts as OpenTofu does. That order decides indexes, so it must be exact.
 pub(super) fn in_set_order(items: impl Iterator<Item = Value>) -> Vec<Value> {
     let mut seen = HashSet::new();
-    let mut items =
-        Vec::from_iter(items.filter(|it| it.has_unknown() || seen.insert(identity(it))));
+    let items = Vec::from_iter(items.filter(|it| it.has_unknown() || seen.insert(identity(it))));
 
-    items.sort_by_cached_key(|item| {
-        let text = match item.data() {
-            Data::String(text) => text.to_string(),
-            Data::Number(_) => String::new(),
-            _ => outline(item, |number| number.general(Some(10))),
-        };
-        (item.is_null(), item.is_unknown(), text)
-    });
-
-    let count = items.partition_point(|item| item.as_number().is_some());
-    items[..count].sort_by(
-        |left, right| match left.as_number().zip(right.as_number()) {
-            Some((left, right)) => left.compare(right),
-            None => std::cmp::Ordering::Equal,
-        },
-    );
-    items
+    let order = set_order::indexes(&items).into_iter();
+    order.map(|index| items[index].clone()).collect()
 }
 
-/// Returns the text by which a set sorts an element that is a collection.
-fn outline(value: &Value, digits: fn(&Number) -> String) -> String {
-    let element = |value: &Value| outline(value, digits) + ";";
-    let is_uniform = value.element_type().is_some();
-    match value.data() {
-        Data::Null(_) => "~".to_owned(),
-        Data::Unknown(_) => "?".to_owned(),
-        Data::Bool(true) => "T".to_owned(),
-        Data::Bool(false) => "F".to_owned(),
-        Data::Number(number) => digits(number),
-        Data::String(text) => quote_go(text),
-        Data::Sequence(sequence) => {
-            let inner = String::from_iter(sequence.elements.iter().map(element));
-            if is_uniform {
-                format!("[{inner}]")
-            } else {
-                format!("<{inner}>")
+impl<'a> Element<'a> for &'a Value {
+    type Number = Number;
+
+    fn shape(self) -> Shape<'a, Self> {
+        match self.data() {
+            Data::Null(_) => Shape::Null,
+            Data::Unknown(_) => Shape::Unknown,
+            Data::Bool(flag) => Shape::Bool(*flag),
+            Data::Number(number) => Shape::Number(number),
+            Data::String(text) => Shape::String(text),
+            Data::Sequence(list) if list.declared.is_some() => {
+                Shape::List(list.elements.iter().collect())
             }
+            Data::Mapping(map) if map.declared.is_some() => {
+                Shape::Map(map.elements.iter().map(|(key, it)| (&**key, it)).collect())
+            }
+            Data::Sequence(tuple) => Shape::Fields(tuple.elements.iter().collect()),
+            Data::Mapping(object) => Shape::Fields(object.elements.values().collect()),
         }
-        Data::Mapping(map) if is_uniform => {
-            let entries = map
-                .elements
-                .iter()
-                .map(|(key, value)| format!("{}:{}", quote_go(key), element(value)));
-            format!("{{{}}}", String::from_iter(entries))
-        }
-        Data::Mapping(object) => format!(
-            "<{}>",
-            String::from_iter(object.elements.values().map(element))
-        ),
+    }
+}
+
+impl Numeral for Number {
+    fn compare(&self, other: &Self) -> Ordering {
+        Self::compare(self, other)
+    }
+
+    fn ten_digits(&self) -> String {
+        self.general(Some(10))
     }
 }

@@ -196,3 +196,11 @@ fn a_plugin_that_starts_during_the_load_is_used_and_ended() {
     assert_eq!(count_starts(), (Some(6), 1));
     assert_eq!(estate.count_asked("configure"), 0);
 }
+
+#[test]
+fn a_legacy_provider_may_not_plan_a_write_only_value() {
+    let mut estate = applied(r#"resource "test_thing" "a" {; name = "a"; secret = "hush"; }"#);
+    estate.rules = json!([{"call": "plan", "legacy": true, "set": {"secret": "hush"}}]);
+
+    has(&estate.ends(1, "plan"), "the write-only attribute secret");
+}

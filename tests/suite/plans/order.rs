@@ -154,3 +154,48 @@ fn an_approved_replacement_is_made_even_if_an_update_would_do_by_then() {
     assert!(estate.deeds().contains(&"create b0".to_owned()));
     estate.ends(0, "plan -detailed-exitcode");
 }
+
+#[test]
+fn nothing_is_destroyed_while_its_replacement_waits_for_an_update() {
+    let users = "server: T & {name: \"on-\\(net.id)\"}; monitor: T";
+    let mut estate = lease_status(&format!("net: T; {users} & {{note: net.id}}"));
+    edit(&estate, &format!("net: T & {{name: \"new\"}}; {users}"));
+
+    estate.rules = json!([{"call": "apply", "name": "monitor", "error": "no room"}]);
+    has(&estate.fail(), "no room");
+    assert_eq!(estate.deeds(), ["update monitor"]);
+}
+
+#[test]
+fn an_apply_that_stops_for_a_changed_plan_finishes_the_replacements_that_it_has_begun() {
+    let server = "server: T & {name: \"on-\\(net.id)\"}";
+    let mut estate = lease_status(&format!("net: T; {server}"));
+    edit(
+        &estate,
+        &format!("net: T & {{name: \"new\"}}; {server}; fickle: T; later: T & {{note: server.id}}"),
+    );
+    estate.ends(0, "plan -out p");
+
+    // The plan of `fickle` changes while the server is being destroyed.
+    let [changes, goes_on] = ["changes", "goes-on"].map(|it| estate.world.dir.join(it));
+    estate.rules = json!([
+        {"call": "plan", "name": "fickle", "until": changes, "legacy": true, "set": {"note": "x"}},
+        {"call": "apply", "name": "on-made-net", "until": goes_on},
+        {"call": "apply", "name": "net", "delay": 500},
+    ]);
+    let apply = estate.start("apply p");
+    estate.wait_for("apply");
+    estate.world.write("changes", "");
+    estate.world.write("goes-on", "");
+
+    assert_eq!(apply.wait_with_output().unwrap().status.code(), Some(3));
+    assert_eq!(
+        estate.deeds(),
+        [
+            "delete on-made-net",
+            "delete net",
+            "create new",
+            "create on-made-new"
+        ]
+    );
+}

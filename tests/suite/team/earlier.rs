@@ -1,7 +1,7 @@
 //! States and plans that an earlier version wrote, from `tests/earlier`, open whole and work.
 
 use super::REKEY;
-use crate::world::{PRAVO, World, has, text};
+use crate::world::{PRAVO, World, has, provider, text};
 use pravo_archive::Archive;
 use pravo_test_bucket::Server;
 use serde_json::Value;
@@ -53,7 +53,7 @@ impl Earlier {
             "provider_installation {\n  dev_overrides { \"acme/test\" = \"plugins\" }\n  direct {}\n}\n",
         );
         let plugin = world.dir.join("plugins/terraform-provider-test");
-        std::os::unix::fs::symlink(crate::estate::provider(), plugin).unwrap();
+        std::os::unix::fs::symlink(provider(), plugin).unwrap();
 
         let earlier = Self { world, server };
         earlier.ok("init");

@@ -7,11 +7,12 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::project::Project;
+use crate::providers::installer_for;
 use pravo_model::{Type, json};
 use pravo_render::terraform_json::schemas;
-use pravo_spec::generate::{read_schema, schema_path};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The providers that one module needs, and the modules that it calls.
 #[derive(Clone, Debug, Default)]
@@ -66,18 +67,11 @@ impl Project {
         let context = &Context::begin(self);
         let mut all = BTreeMap::new();
 
-        for source in with_installed_modules(context)?.requirements().into_keys() {
-            let bytes = std::fs::read(schema_path(&context.schema_directory(), &source)?);
-            let stored = bytes
-                .map_err(|error| error.to_string())
-                .and_then(|it| read_schema(&it));
-            let stored = stored.map_err(|error| {
-                format!(
-                    "cannot read the schema of {source}: {error}; run {}",
-                    context.command("init")
-                )
-            })?;
-            all.insert(Folder::of(context).dialect().spell(&source), stored.schema);
+        for (source, requirement) in with_installed_modules(context)?.requirements() {
+            let constraints = BTreeMap::from([(source.clone(), requirement.constraint())]);
+            let found = installer_for(context, constraints).one(&source)?;
+            let schema = Arc::unwrap_or_clone(found.installed.schema);
+            all.insert(Folder::of(context).dialect().spell(&source), schema);
         }
         Ok(schemas::providers(&all))
     }

@@ -20,8 +20,8 @@ fn lines_have_levels() {
         (r#"{"@message":5}"#, Level::Plain, r#"{"@message":5}"#),
         ("text", Level::Plain, "text"),
     ] {
-        let text = text.to_owned();
-        assert_eq!(understand(line), Some(Line { level, text }), "{line}");
+        let found = understand(line).unwrap();
+        assert_eq!((found.level, &*found.text), (level, text), "{line}");
     }
     assert_eq!(understand("\n"), None);
 }
@@ -61,6 +61,18 @@ async fn long_and_broken_lines_do_not_end_the_reader() {
     let mut bytes = vec![b'x'; 1 << 20];
     bytes.extend(b"\n\xff\xfe\n[]\nplain\n");
     let tail = Tail::default();
-    read_log(bytes.as_slice(), tail.clone(), "p".into(), false).await;
+    read_log(bytes.as_slice(), tail.clone(), "p".into(), LogDetail::Off).await;
     assert!(tail.text().ends_with("[]\nplain"));
+}
+
+#[tokio::test]
+async fn no_piece_of_a_long_body_passes_for_plain_text() {
+    for length in [2 * MAX_LINE, MAX_JSON_LINE + 2 * MAX_LINE] {
+        let body = "x".repeat(length);
+        let lines = format!("{{\"@message\":\"sent\",\"body\":\"{body}\"}}\nplain\n");
+
+        let tail = Tail::default();
+        read_log(lines.as_bytes(), tail.clone(), "p".into(), LogDetail::Off).await;
+        assert_eq!(tail.text(), "plain");
+    }
 }
