@@ -29,6 +29,7 @@ use open::UndecidedContainers;
 use pravo_model::diagnostic::{few, with_version};
 use pravo_model::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_plan::decide::destroy::DestroyRefusal;
+use pravo_plan::ignored::IgnoreRule;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue, known_types, reach};
 use pravo_spec::saved::UnreadProtection;
@@ -374,6 +375,7 @@ pub(crate) struct DeclaredGraph {
     pub(crate) typed: Arc<TypedSchema>,
     /// The paths in `ignore_changes`.
     pub(crate) ignored: Box<[AttributePath]>,
+    ignore_rule: IgnoreRule,
     /// Its refresh age.
     pub(crate) age: Arc<Age>,
     /// True if that age is set on the node, and not only in `$settings`.
@@ -388,8 +390,21 @@ pub(crate) struct DesiredConfig<'a> {
     pub(crate) config: &'a Data,
     /// The paths in which an existing object keeps its values.
     pub(crate) ignored: &'a [AttributePath],
+    pub(crate) rule: IgnoreRule,
     /// True to replace the object even if its provider sees no reason to.
     pub(crate) anew: bool,
+}
+
+impl<'a> DesiredConfig<'a> {
+    /// Returns a configuration of which nothing is ignored.
+    pub(crate) fn exactly(config: &'a Data) -> Self {
+        Self {
+            config,
+            ignored: &[],
+            rule: IgnoreRule::default(),
+            anew: false,
+        }
+    }
 }
 
 impl DeclaredGraph {
@@ -398,6 +413,7 @@ impl DeclaredGraph {
         DesiredConfig {
             config,
             ignored: &self.ignored,
+            rule: self.ignore_rule,
             anew,
         }
     }
@@ -462,7 +478,14 @@ fn declared_nodes(
             None => decl.mode == Mode::Data && **usual_age == Age::Always,
         };
 
+        let view = decl.extras.dependents_see;
+        let ignore_rule = match view.unwrap_or(declared.conventions.dependents_see) {
+            NodeView::Text => IgnoreRule::Cue,
+            NodeView::Object => IgnoreRule::Terraform,
+        };
+
         nodes.push(DeclaredGraph {
+            ignore_rule,
             tracks_files: sees_local_changes && !is_always_read,
             dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),

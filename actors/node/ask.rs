@@ -6,7 +6,6 @@ use crate::provider::ProviderHandle;
 use crate::provider::calls::{Import, Upgrade, Validate};
 use pravo_model::{Attributes, Data, Diagnostic, Mode, Record, json};
 use pravo_plan::decide::{decide, forcing_paths};
-use pravo_plan::ignored::{keep_ignored, put_back};
 use pravo_plan::normal::canonical;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::{Action, Path};
@@ -202,7 +201,9 @@ impl ResourceClient<'_> {
         wanted: DesiredConfig<'_>,
     ) -> Result<Planned, PluginError> {
         let block = &self.typed.schema.block;
-        let config = keep_ignored(block, &prior.data, wanted.config, wanted.ignored);
+        let config = wanted
+            .rule
+            .keep(block, &prior.data, wanted.config, wanted.ignored);
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
             meta: self.meta.map(str::to_owned),
@@ -215,7 +216,10 @@ impl ResourceClient<'_> {
         let mut answer = self.plugin.call(request).await?;
         answer.planned = self.canonical(answer.planned);
         if answer.legacy && !prior.data.is_null() && !wanted.ignored.is_empty() {
-            answer.planned = put_back(block, &prior.data, &answer.planned, wanted.ignored);
+            answer.planned =
+                wanted
+                    .rule
+                    .put_back(block, &prior.data, &answer.planned, wanted.ignored);
         }
         let violations = check_plan(self.typed.contract(), &prior.data, &config, &answer.planned);
         if violations.is_empty() {

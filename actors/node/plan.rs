@@ -188,9 +188,8 @@ async fn plan_declared(
     let proposed =
         if has_cause || is_read || work.has_other_provider_config() || work.has_other_files() {
             let wanted = DesiredConfig {
-                config: &task.config,
-                ignored: ignored(context, work),
                 anew: task.causes.iter().any(Reason::forces_replacement),
+                ..desired(context, work, &task.config)
             };
             let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
             asked.propose(&prior.object, tainted, wanted).await
@@ -245,11 +244,7 @@ async fn plan_without_refresh(
         return Ok(None);
     };
     let prior = asked.stored(record).await?;
-    let wanted = DesiredConfig {
-        config: &task.config,
-        ignored: ignored(context, work),
-        anew: false,
-    };
+    let wanted = desired(context, work, &task.config);
 
     // An error may come from outdated values, so it counts only after the refresh.
     let proposal = match asked.propose(&prior, false, wanted).await {
@@ -328,11 +323,7 @@ async fn read_only(
     if let Some(config) = config
         && !prior.found().is_some_and(ReadResult::is_drift)
     {
-        let wanted = DesiredConfig {
-            config,
-            ignored: ignored(context, work),
-            anew: false,
-        };
+        let wanted = desired(context, work, config);
         proposed = asked.propose(&prior.object, false, wanted).await.map(Some);
     }
 
@@ -448,6 +439,14 @@ pub(crate) fn shown_id(typed: &TypedSchema, object: &Data) -> Option<String> {
         return None;
     }
     object.get("id")?.as_str().map(str::to_owned)
+}
+
+/// Combines a configuration with the node's `ignore_changes`.
+fn desired<'a>(context: &'a NodeContext, work: &PlanWork, config: &'a Data) -> DesiredConfig<'a> {
+    match work.index {
+        Some(index) => context.graph.nodes[index].wants(config, false),
+        None => DesiredConfig::exactly(config),
+    }
 }
 
 /// Returns the paths in the node's `ignore_changes`.

@@ -1,4 +1,4 @@
-//! The schemas that `pravo init` wrote beside the generated packages.
+//! The schemas that `pravo init`, or the first start of a plugin, has stored.
 
 mod values;
 

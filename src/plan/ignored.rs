@@ -7,14 +7,43 @@ use crate::{Path, PathStep};
 use pravo_model::Data;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock};
 
-/// Returns the configuration with the ignored attributes copied from the prior object, so that the
-/// provider sees no difference in them. Without a prior object it is unchanged.
-pub fn keep_ignored(block: &Block, prior: &Data, config: &Data, ignored: &[Path]) -> Data {
-    if ignored.is_empty() || prior.is_null() {
-        config.clone()
-    } else {
-        put_back(block, &configured(block, prior), config, ignored)
+/// Says how ignored values enter a configuration. The languages differ in two details.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum IgnoreRule {
+    /// Attributes that only the provider sets are left out. A map without other keys than ignored
+    /// ones is null if the object's is, so it never causes an update.
+    #[default]
+    Cue,
+    /// An ignored value is copied whole, unless everything is ignored. A map that ends up empty is
+    /// null if the configured one is.
+    Terraform,
+}
+
+impl IgnoreRule {
+    /// Returns the configuration with the ignored attributes copied from the prior object, so that
+    /// the provider sees no difference in them. Without a prior object it is unchanged.
+    pub fn keep(self, block: &Block, prior: &Data, config: &Data, ignored: &[Path]) -> Data {
+        if ignored.is_empty() || prior.is_null() {
+            config.clone()
+        } else if self == Self::Cue || covers_everything(block, ignored) {
+            self.put_back(block, &configured(block, prior), config, ignored)
+        } else {
+            self.put_back(block, prior, config, ignored)
+        }
     }
+
+    /// Returns `into` with the ignored parts copied from `from`.
+    pub fn put_back(self, block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Data {
+        let mut object = into.clone();
+        for path in ignored {
+            put(&mut object, from, &path.0, self);
+        }
+        canonical(block, object)
+    }
+}
+
+fn covers_everything(block: &Block, ignored: &[Path]) -> bool {
+    block.configurable().iter().all(|it| ignored.contains(it))
 }
 
 /// Returns the object as its dependents see it while ignored parts of its configuration are
@@ -24,7 +53,7 @@ pub fn waiting(object: &Data, config: &Data, ignored: &[Path]) -> Data {
     let mut seen = object.clone();
     for path in ignored {
         if value_at(config, path).is_some_and(|part| !part.is_wholly_known()) {
-            put(&mut seen, config, &path.0);
+            put(&mut seen, config, &path.0, IgnoreRule::Cue);
         }
     }
     seen
@@ -74,13 +103,9 @@ pub fn map_keys(ignored: &[Path]) -> Vec<String> {
     keys
 }
 
-/// Returns `into` with the ignored parts copied from `from`.
+/// Returns `into` with the ignored parts copied from `from`, in order to compare the rest.
 pub fn put_back(block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Data {
-    let mut object = into.clone();
-    for path in ignored {
-        put(&mut object, from, &path.0);
-    }
-    canonical(block, object)
+    IgnoreRule::Cue.put_back(block, from, into, ignored)
 }
 
 /// Returns true if a read differs from the record only in ignored attributes and in values that the
@@ -95,11 +120,7 @@ pub fn differs_only_there(
     if ignored.is_empty() {
         return false;
     }
-    if block
-        .configurable()
-        .iter()
-        .all(|path| ignored.contains(path))
-    {
+    if covers_everything(block, ignored) {
         return true;
     }
     let plain = |object: &Data| without_left_out(block, configured(block, object), config);
@@ -108,7 +129,7 @@ pub fn differs_only_there(
 }
 
 /// Copies the value at a path. A map entry that `from` lacks is removed.
-fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
+fn put(into: &mut Data, from: &Data, path: &[PathStep], rule: IgnoreRule) {
     let Some((step, rest)) = path.split_first() else {
         *into = from.clone();
         return;
@@ -120,7 +141,7 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
     match (step, into) {
         (_, Data::Dynamic(kind, inner)) => {
             let before = inner.clone();
-            put(inner, from, path);
+            put(inner, from, path, rule);
 
             // The copied part may have another type than the one that it replaces.
             if let Some(other) = other_kind.filter(|it| *it != kind && before != *inner) {
@@ -134,29 +155,34 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
             if let (Some(item), Data::List(others)) = (items.get_mut(*index), from)
                 && let Some(other) = others.get(*index)
             {
-                put(item, other, rest);
+                put(item, other, rest, rule);
             }
         }
         (PathStep::Attribute(name), Data::Map(entries)) => {
             // An object that is only now added has no earlier values to keep.
             if let Some(inner) = entries.get_mut(name).filter(|_| !from.is_null()) {
-                put(inner, inside(from, name), rest);
+                put(inner, inside(from, name), rest, rule);
             }
         }
         (PathStep::Key(key), into @ (Data::Map(_) | Data::Null)) if rest.is_empty() => {
-            put_entry(into, from, key);
+            put_entry(into, from, key, rule);
         }
         (PathStep::Key(key), Data::Map(entries)) => {
             if let Some((entry, other)) = entries.get_mut(key).zip(from.get(key)) {
-                put(entry, other, rest);
+                put(entry, other, rest, rule);
             }
         }
         _ => {}
     }
 }
 
-/// Copies one entry of a map. If `from` has a null map, a map that ends up empty becomes null too.
-fn put_entry(into: &mut Data, from: &Data, key: &str) {
+/// Copies one entry of a map, which may be null on either side.
+fn put_entry(into: &mut Data, from: &Data, key: &str, rule: IgnoreRule) {
+    let is_null_if_empty = match rule {
+        IgnoreRule::Cue => from.is_null(),
+        IgnoreRule::Terraform => into.is_null(),
+    };
+
     let mut entries = match std::mem::take(into) {
         Data::Map(entries) => entries,
         _ => Default::default(),
@@ -165,7 +191,7 @@ fn put_entry(into: &mut Data, from: &Data, key: &str) {
         Some(value) => entries.insert(key.to_owned(), value.clone()),
         None => entries.remove(key),
     };
-    if !entries.is_empty() || !from.is_null() {
+    if !entries.is_empty() || !is_null_if_empty {
         *into = Data::Map(entries);
     }
 }

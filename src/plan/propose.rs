@@ -79,6 +79,11 @@ fn inherit_each(nesting: Nesting, members: ObjectSchema<'_>, prior: &Data, value
         (Nesting::Set, Data::List(objects)) => {
             let olds = sets::counterparts(members, prior.elements(), objects);
             for (object, old) in objects.iter_mut().zip(olds) {
+                // Providers get an unknown element of a set as an object of unknown attributes.
+                if *object == Data::Unknown && members.blocks.is_empty() {
+                    let names = members.attributes.iter().map(|it| it.name.as_str());
+                    *object = Data::Map(names.map(|it| (it, Data::Unknown)).collect());
+                }
                 inherit(members, old.unwrap_or(no_counterpart), object);
             }
             objects.sort();

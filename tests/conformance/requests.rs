@@ -41,7 +41,10 @@ fn take_steps(case: &Case, executable: &str) -> Value {
         let variables = [
             ("TF_CLI_CONFIG_FILE", "../plugins/rc"),
             // Unlike pravo, OpenTofu names no place for the plugin's socket.
-            ("PLUGIN_UNIX_SOCKET_DIR", program.world.dir.to_str().unwrap()),
+            (
+                "PLUGIN_UNIX_SOCKET_DIR",
+                program.world.dir.to_str().unwrap(),
+            ),
             ("TEST_PROTOCOL", "6"),
             ("TEST_LOG", "../log"),
             ("TEST_RULES", &json!(rules).to_string()),

@@ -23,7 +23,9 @@ pub(crate) fn block(name: &str) -> Option<Block> {
                 text("role", "oc"),
                 size,
             ]);
-            with_set(vec![note()], "member", member)
+            let row = Type::Object([("key".to_owned(), Type::String)].into(), Vec::new());
+            let rows = attribute("rows", Type::List(row.into()), "o");
+            with_set(vec![note(), rows], "member", member)
         }
         "test_firewall" => {
             let zones = attribute("zones", Type::Set(Type::String.into()), "oc");

@@ -54,7 +54,7 @@ fn the_object_keeps_its_value_at_ignored_paths_and_nowhere_else() {
     let prior = of("b", tags(&[("owner", "eve"), ("env", "x")]), &theirs);
     let ours = [rule(Data::Null, "80", "old"), rule(Data::Null, "443", "")];
     let config = of("a", tags(&[("owner", "ann"), ("env", "y")]), &ours);
-    let kept = |texts: &[&str]| keep_ignored(&schema(), &prior, &config, &paths(texts));
+    let kept = |texts: &[&str]| IgnoreRule::Cue.keep(&schema(), &prior, &config, &paths(texts));
     assert_eq!(kept(&[]), config);
     assert_eq!(
         kept(&["name", "tags.owner", "rule[0].port"]),
@@ -72,7 +72,7 @@ fn the_object_keeps_its_value_at_ignored_paths_and_nowhere_else() {
     );
     assert_eq!(kept(&["rule", "rule[7].port"]), whole);
     assert_eq!(
-        keep_ignored(&schema(), &Data::Null, &config, &paths(&["name"])),
+        IgnoreRule::Cue.keep(&schema(), &Data::Null, &config, &paths(&["name"])),
         config
     );
 }
@@ -97,7 +97,7 @@ fn an_ignored_entry_comes_and_goes_with_the_object() {
         ),
     ];
     for (prior, config, expected) in cases {
-        let kept = keep_ignored(&schema(), &with(prior), &with(config), &ignored);
+        let kept = IgnoreRule::Cue.keep(&schema(), &with(prior), &with(config), &ignored);
         assert_eq!(kept, with(expected));
     }
 }

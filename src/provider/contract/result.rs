@@ -2,7 +2,7 @@
 
 use super::pattern::{Mismatch, Pattern};
 use super::{Typed, Violation, all_canonical};
-use pravo_model::{Block, Data, NestedBlock, Nesting, Type};
+use pravo_model::{AttributeKind, Block, Data, NestedBlock, Nesting, Type};
 
 /// Returns the paths at which the result of an apply, or a repeated plan, differs from the plan.
 pub fn check_result(typed: Typed<'_>, planned: &Data, actual: &Data) -> Vec<Violation> {
@@ -26,8 +26,10 @@ enum Place<'a> {
     Block(&'a Block),
     /// A list, set or map of blocks.
     Blocks(&'a NestedBlock),
-    /// An attribute, or a part of one.
+    /// An attribute with nested attributes, or a part of one.
     Attribute,
+    /// Any other attribute, or a part of one. Its objects may be written as blocks.
+    Value,
 }
 
 impl Place<'_> {
@@ -40,9 +42,12 @@ impl Place<'_> {
                     Self::Block(&nested.block)
                 }
                 Some(nested) => Self::Blocks(nested),
-                None => Self::Attribute,
+                None => match name.and_then(|name| block.attribute(name)) {
+                    Some(it) if matches!(it.kind, AttributeKind::Value(_)) => Self::Value,
+                    _ => Self::Attribute,
+                },
             },
-            Self::Attribute => Self::Attribute,
+            Self::Attribute | Self::Value => self,
         }
     }
 }
@@ -50,7 +55,7 @@ impl Place<'_> {
 /// Returns the values that a planned one may become.
 fn promise<'a>(planned: &'a Data, kind: &'a Type, place: Place<'a>) -> Pattern<'a> {
     let pattern = match (planned, place) {
-        (Data::Dynamic(own, inner), Place::Attribute) => {
+        (Data::Dynamic(own, inner), Place::Attribute | Place::Value) => {
             Pattern::OfType(own, Box::new(promise(inner, own, place)))
         }
         (Data::Dynamic(own, inner), _) => return promise(inner, own, place),
@@ -60,6 +65,7 @@ fn promise<'a>(planned: &'a Data, kind: &'a Type, place: Place<'a>) -> Pattern<'
         (Data::Null, _) => Pattern::only(planned, "was absent, but is now present"),
         (Data::Bool(_) | Data::Number(_) | Data::String(_), _) => Pattern::Scalar(planned),
 
+        (Data::List(items), Place::Value) if items.iter().any(is_placeholder) => Pattern::Any,
         (Data::List(items), _) => {
             let patterns = items
                 .iter()
@@ -85,7 +91,25 @@ fn promise<'a>(planned: &'a Data, kind: &'a Type, place: Place<'a>) -> Pattern<'
     // The protocol lets a later response leave a collection of blocks open.
     match place {
         Place::Blocks(_) => pattern.also(&Data::Null).also(&Data::Unknown),
-        Place::Block(_) | Place::Attribute => pattern,
+        Place::Block(_) | Place::Attribute | Place::Value => pattern,
+    }
+}
+
+/// Returns true for an object that has unknown attributes and no known value. In an attribute that
+/// is written as a `dynamic` block, it stands for any number of elements.
+fn is_placeholder(element: &Data) -> bool {
+    matches!(element, Data::Map(_)) && !element.is_wholly_known() && has_no_value(element)
+}
+
+/// The old plugin SDK plans the zero of its type for an attribute that is not set.
+fn has_no_value(data: &Data) -> bool {
+    match data.untyped() {
+        Data::Bool(value) => !value,
+        Data::Number(number) => number.to_string() == "0",
+        Data::String(text) => text.is_empty(),
+        Data::List(items) => items.iter().all(has_no_value),
+        Data::Map(entries) => entries.values().all(has_no_value),
+        Data::Null | Data::Unknown | Data::Dynamic(..) => true,
     }
 }
 

@@ -116,6 +116,16 @@ struct Group<'s> {
     is_unknown: bool,
 }
 
+/// What a provider gets for a `dynamic` block whose `for_each` is unknown.
+#[derive(Clone, Copy)]
+enum UnknownBlocks {
+    /// All blocks of that type are unknown.
+    Unknown,
+    /// One element stands for the blocks. This is for an attribute that is written as blocks: the
+    /// old plugin SDK takes a wholly unknown one for another change, and plans the wrong action.
+    Placeholder,
+}
+
 impl Decoder {
     fn object<'a>(
         &mut self,
@@ -140,7 +150,13 @@ impl Decoder {
             } else if content.blocks.iter().any(|it| it.name == name)
                 && let Some(nested) = nested_schema(schema, name)
             {
-                match self.blocks(evaluator, content, &nested, path)? {
+                match self.blocks(
+                    evaluator,
+                    content,
+                    &nested,
+                    path,
+                    UnknownBlocks::Placeholder,
+                )? {
                     // A `dynamic` block without elements leaves the argument unset.
                     Data::List(objects) if objects.is_empty() => Data::Null,
                     objects => objects,
@@ -154,7 +170,7 @@ impl Decoder {
         for nested in &schema.blocks {
             entries.insert(
                 nested.name.as_str(),
-                self.blocks(evaluator, content, nested, path)?,
+                self.blocks(evaluator, content, nested, path, UnknownBlocks::Unknown)?,
             );
         }
         Ok(Data::Map(entries))
@@ -208,6 +224,7 @@ impl Decoder {
         content: &'a Content,
         schema: &NestedBlock,
         parent: &AttributePath,
+        if_unknown: UnknownBlocks,
     ) -> Result<Data> {
         let mut group = Group {
             schema,
@@ -235,7 +252,13 @@ impl Decoder {
                 return Err(mistake.clone());
             }
             if collection.is_unknown() {
-                group.is_unknown = true;
+                match if_unknown {
+                    UnknownBlocks::Unknown => group.is_unknown = true,
+                    UnknownBlocks::Placeholder => {
+                        let object = placeholder(&nested.content, &schema.block);
+                        group.objects.push((String::new(), object));
+                    }
+                }
                 evaluator.note_skipped_text();
             }
 
@@ -331,6 +354,32 @@ impl Group<'_> {
             _ => Ok(data),
         }
     }
+}
+
+/// Returns an object in which each argument that `content` sets is unknown.
+fn placeholder(content: &Content, schema: &Block) -> Data {
+    let value_of = |name: &str| {
+        if content.argument(name).is_some() {
+            return Data::Unknown;
+        }
+
+        let mut blocks = content
+            .blocks
+            .iter()
+            .filter(|it| it.name == name)
+            .peekable();
+        match blocks.peek().and_then(|_| nested_schema(schema, name)) {
+            Some(inner) => Data::List(
+                blocks
+                    .map(|it| placeholder(&it.content, &inner.block))
+                    .collect(),
+            ),
+            None => Data::Null,
+        }
+    };
+
+    let names = schema.attributes.iter().map(|it| it.name.as_str());
+    Data::Map(names.map(|name| (name, value_of(name))).collect())
 }
 
 /// Returns the value of a nested block type when the body has no such block.

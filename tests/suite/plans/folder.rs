@@ -204,3 +204,19 @@ fn a_legacy_provider_may_not_plan_a_write_only_value() {
 
     has(&estate.ends(1, "plan"), "the write-only attribute secret");
 }
+
+#[test]
+fn an_unknown_dynamic_block_of_an_attribute_may_have_any_number_of_elements() {
+    for count in [0, 3] {
+        let estate = applied(&format!(
+            r#"resource "terraform_data" "count" {{ input = {count} }}
+            resource "test_thing" "a" {{; name = "a"
+              dynamic "rows" {{; for_each = range(terraform_data.count.output)
+                content {{ key = rows.value }}
+              }}
+            }}
+            output "rows" {{ value = try(length(test_thing.a.rows), 0) }}"#
+        ));
+        has(&estate.ends(0, "output"), &format!("rows = {count}"));
+    }
+}

@@ -60,11 +60,7 @@ pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -
 }
 
 async fn outcome(asked: &ResourceClient<'_>, object: &Object, config: &Data) -> Outcome {
-    let wanted = DesiredConfig {
-        config,
-        ignored: &[],
-        anew: false,
-    };
+    let wanted = DesiredConfig::exactly(config);
     match asked.propose(object, false, wanted).await {
         Ok(proposal) => Outcome::Changes(distance(&object.data, &proposal.planned)),
         Err(problem) => {

@@ -66,6 +66,16 @@ impl FolderInstallation {
         self.read_modules()?.install(&installer, wanted(module))
     }
 
+    /// Returns an installer that stores schemas only if a plan follows. Other folders of a checkout
+    /// are loaded just to see which outputs they read, and must get no new files from that.
+    fn installer(&self, constraints: BTreeMap<String, String>) -> Installer {
+        let mut installer = installer_for(&self.context, constraints);
+        if self.context.early_plugins.strong_count() == 0 {
+            installer.store_schema = installer.store_schema.and(Some(|_, _, _| ()));
+        }
+        installer
+    }
+
     fn plugins(&self) -> MutexGuard<'_, HashMap<String, Plugin>> {
         self.plugins.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -105,7 +115,7 @@ impl Installation for FolderInstallation {
         let constraints = BTreeMap::from([(source.to_owned(), constraint.unwrap_or_default())]);
         let installer = Installer {
             types: Some(requirement.types.clone()),
-            ..installer_for(&self.context, constraints)
+            ..self.installer(constraints)
         };
         let found = installer
             .one(source)
@@ -137,7 +147,7 @@ impl Installation for FolderInstallation {
     }
 
     fn type_names(&self, source: &str, category: Category) -> Vec<String> {
-        let Ok(found) = installer_for(&self.context, BTreeMap::new()).one(source) else {
+        let Ok(found) = self.installer(BTreeMap::new()).one(source) else {
             return Vec::new();
         };
         let schema = &found.installed.schema;
@@ -165,9 +175,8 @@ impl Installation for FolderInstallation {
         let result = results
             .entry((function.to_owned(), arguments))
             .or_insert_with_key(|(_, arguments)| {
-                let functions = functions.get_or_insert_with(|| {
-                    installer_for(&self.context, BTreeMap::new()).functions(found)
-                });
+                let functions = functions
+                    .get_or_insert_with(|| self.installer(BTreeMap::new()).functions(found));
                 functions
                     .call(function, arguments.clone())
                     .map_err(CallError::Broken)?
