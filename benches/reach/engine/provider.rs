@@ -5,7 +5,8 @@ use pravo_model::{
     Attribute, AttributeKind, Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema, Type,
 };
 use pravo_provider::{
-    Applied, ApplyRequest, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest, Upgraded,
+    Applied, ApplyRequest, DataRequest, Imported, PlanRequest, Planned, Read, ReadData,
+    ReadRequest, Upgraded,
 };
 use std::pin::Pin;
 use std::sync::Arc;
@@ -103,7 +104,7 @@ impl Plugin for Instant {
         unreachable!("no record grows old")
     }
 
-    fn read_data<'a>(&'a self, _: &'a str, _: &'a Data) -> PluginFuture<'a, ReadData> {
+    fn read_data<'a>(&'a self, _: &'a DataRequest) -> PluginFuture<'a, ReadData> {
         unreachable!("no data source is declared")
     }
 
