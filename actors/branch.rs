@@ -76,7 +76,8 @@ enum Owner {
 }
 
 impl Branch {
-    /// Compares two configurations that were evaluated with the same records.
+    /// Compares two configurations that were evaluated with the same records. `find_merged` returns
+    /// those of some nodes that no commit outside of the branch's history was the last to write.
     ///
     /// # Errors
     /// Fails if the branch edits what somebody else has changed.
@@ -86,6 +87,7 @@ impl Branch {
         records: &Records,
         origin: &BranchOrigin,
         written: BranchWrites,
+        find_merged: impl FnOnce(Vec<&Address>) -> Result<BTreeSet<Address>, RunError>,
     ) -> Result<Self, RunError> {
         let mut branch = Self {
             reference: origin.reference.clone(),
@@ -125,6 +127,24 @@ impl Branch {
                 branch.proven.insert(address.clone());
             }
         }
+        edited.extend(&conflicts);
+        branch.reached = own.with_dependents(edited);
+
+        // A job of the base may have failed, or never started. A branch that has all its commits
+        // undoes nothing by finishing that work, and may be the very repair.
+        if origin.is_current {
+            let mut in_the_way = conflicts.clone();
+            in_the_way.extend(branch.needed_foreign(own, records));
+            in_the_way.retain(|it| {
+                own.nodes
+                    .get(*it)
+                    .is_none_or(|node| !node.has_other_version)
+            });
+
+            let merged = find_merged(in_the_way)?;
+            conflicts.retain(|it| !merged.contains(*it));
+            branch.foreign.retain(|it, _| !merged.contains(it));
+        }
         if !conflicts.is_empty() {
             let records = conflicts
                 .iter()
@@ -132,13 +152,24 @@ impl Branch {
             return Err(branch.conflict(&conflicts, records));
         }
 
-        branch.reached = own.with_dependents(edited);
         let names = base.outputs.keys().chain(own.outputs.keys());
         let outputs = names.filter(|it| base.outputs.get(*it) != own.outputs.get(*it));
         branch.outputs = outputs.cloned().chain(written.outputs).collect();
         branch.written_policies = written.policies;
         branch.base_rules = base.rules;
         Ok(branch)
+    }
+
+    /// Returns the nodes of others that the edits reach, or that they read and that have no record.
+    fn needed_foreign(
+        &self,
+        own: &CommitConfig,
+        records: &Records,
+    ) -> impl Iterator<Item = &Address> {
+        let is_read = |node| !own.with_dependents(vec![node]).is_disjoint(&self.reached);
+        self.foreign.keys().filter(move |it| {
+            self.reached.contains(*it) || !records.contains_key(*it) && is_read(*it)
+        })
     }
 
     /// Keeps only the changes of those policies that the branch edits, or was the last to write.

@@ -180,7 +180,8 @@ impl Handler<ApplyStep> for Node {
         let context = Rc::clone(&self.context);
         let address = self.address.clone();
         let step = async move {
-            let report = apply::run(&context, &address, &mut work, message).await;
+            let report =
+                apply::run(&context, &address, &mut work, message.part, message.outage).await;
             (work, report)
         };
 

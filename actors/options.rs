@@ -11,7 +11,7 @@ use crate::writes::WritePolicy;
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, Revision, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
-use pravo_plan::{Change, DecidingValue, Refresh};
+use pravo_plan::{Change, DecidingValue, PendingTakeOver, Refresh};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,8 +57,14 @@ pub struct Options {
     /// The same command is going to apply the plan. A read that finds nothing new is then recorded
     /// only if its time is of use to later plans.
     pub apply_follows: bool,
-    /// True if the plan is kept or applied, so that it can't be made on a temporary state.
+    /// True if the plan is kept or applied, so that it needs a state that can last.
     pub must_last: bool,
+    /// True if the command is sure to write. Otherwise a Terraform folder is not taken over yet.
+    pub will_write: bool,
+    /// The take-over that the apply of a saved plan has to make.
+    pub take_over: Option<PendingTakeOver>,
+    /// True if the user has asked for a refresh, which is then recorded in a Terraform folder too.
+    pub records_refresh: bool,
     /// Selects which changes a plan may write to the state.
     pub writes: WritePolicy,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
@@ -159,6 +165,9 @@ impl Default for Options {
             save: false,
             apply_follows: false,
             must_last: true,
+            will_write: true,
+            take_over: None,
+            records_refresh: false,
             writes: WritePolicy::All,
             deciding_values: None,
             tags: Vec::new(),

@@ -116,7 +116,7 @@ impl Session {
     /// Makes a plan.
     ///
     /// # Errors
-    /// Returns the errors that prevent the plan. Refreshes are recorded anyway.
+    /// Returns the errors that prevent the plan. In CUE, refreshes are recorded anyway.
     pub fn plan(&self) -> Result<Plan, RunError> {
         let mut options = self.options.clone();
         if options.goal == RunGoal::Drift {
@@ -133,8 +133,12 @@ impl Session {
         self.ask(TryPlan(self.options.clone()))?
     }
 
-    /// Returns true if a plan may move or import a record.
+    /// Returns true if a plan may write a move or an import.
     pub fn may_move_or_import(&self) -> bool {
+        if self.graph.conventions.carries_writes {
+            return false;
+        }
+
         let may_find_more_nodes = !self.graph.open.containers.is_empty();
         let mut declared = self.graph.nodes.iter().map(|node| &node.decl);
         may_find_more_nodes || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
@@ -398,7 +402,8 @@ fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner
         cancellation: Rc::clone(&cancellation),
         permits: Semaphore::new(parallelism),
         locker: job.locker.clone(),
-        unwritten: UnwrittenChanges::new(job.options.writes),
+        unwritten: UnwrittenChanges::new(job.options.writes, graph.conventions.carries_writes),
+        records_refresh: job.options.records_refresh,
         clock: job.clock,
         files,
         apply_follows: job.options.apply_follows,

@@ -1,7 +1,9 @@
-//! Controls what a plan may write to the state, and tracks the moves and imports that it makes only
-//! in memory.
+//! Controls what a plan may write to the state, and tracks what it changes only in memory.
+//!
+//! A plan in CUE writes its refreshes, moves and imports, as far as the [`WritePolicy`] allows. A
+//! plan of a Terraform folder *carries* them to its apply instead.
 
-use pravo_model::record::MoveBatch;
+use pravo_model::record::{CarriedRefresh, CarriedWrites, MoveBatch};
 use pravo_model::{Address, Record};
 use pravo_store::{LockError, LockOptions, Locker, Records, ReleaseMode, Versioned};
 use std::cell::{Cell, RefCell};
@@ -30,14 +32,98 @@ pub(crate) struct UnwrittenChanges {
     refusal: RefCell<Option<String>>,
     /// By its address in the plan: each record that is stored otherwise, or not at all.
     stored: RefCell<HashMap<Address, Option<Record>>>,
+    /// The writes for the apply, if the plan leaves them to it.
+    carried: Option<RefCell<CarriedWrites>>,
 }
 
 impl UnwrittenChanges {
-    pub(crate) fn new(mode: WritePolicy) -> Self {
+    pub(crate) fn new(mode: WritePolicy, carries_writes: bool) -> Self {
         Self {
             mode: Cell::new(mode),
+            carried: carries_writes.then(RefCell::default),
             ..Self::default()
         }
+    }
+
+    /// Returns true if the plan leaves its writes to the apply.
+    pub(crate) fn carries(&self) -> bool {
+        self.carried.is_some()
+    }
+
+    fn carry(&self, add: impl FnOnce(&mut CarriedWrites)) {
+        if let Some(carried) = &self.carried {
+            add(&mut carried.borrow_mut());
+        }
+    }
+
+    /// Returns the writes for the apply, and starts afresh for the next plan.
+    pub(crate) fn take_carried(&self) -> CarriedWrites {
+        let Some(carried) = &self.carried else {
+            return CarriedWrites::default();
+        };
+        self.stored.take();
+        carried.take()
+    }
+
+    /// Notes that a refresh has turned the record `old` into `new`.
+    pub(crate) fn add_refresh(&self, old: &Record, new: Record) {
+        self.carry(|carried| {
+            if let Some(imported) = carried.imports.get_mut(&new.addr) {
+                *imported = new;
+                return;
+            }
+
+            let earlier = carried.refreshes.get(&new.addr);
+            let refresh = CarriedRefresh {
+                replaces: earlier.map_or(old.refreshed_at, |it| it.replaces),
+                record: new,
+            };
+            carried.refreshes.insert(old.addr.clone(), refresh);
+        });
+    }
+
+    /// Notes the record of an object that the plan has imported.
+    pub(crate) fn add_import(&self, record: &Record) {
+        self.add(&record.addr);
+        self.carry(|carried| {
+            carried.imports.insert(record.addr.clone(), record.clone());
+        });
+    }
+
+    /// Notes that the plan has dropped the record of an unconfirmed import.
+    pub(crate) fn undo_import(&self, address: &Address) {
+        let stored = self.stored_address(address);
+        self.add(address);
+        self.carry(|carried| {
+            if carried.imports.remove(address).is_none() {
+                carried.undone_imports.insert(stored);
+            }
+        });
+    }
+
+    /// Returns true if the plan itself may remove the lock that a stopped apply has left.
+    pub(crate) fn may_clear_lock(&self, address: &Address) -> bool {
+        self.carry(|carried| {
+            carried.left_locks.insert(address.clone());
+        });
+        !self.carries() && !self.writes_nothing()
+    }
+
+    /// Returns the address that a record of the plan has in the state.
+    fn stored_address(&self, address: &Address) -> Address {
+        let stored = self.stored.borrow();
+        let record = stored.get(address).and_then(Option::as_ref);
+        record.map_or(address, |it| &it.addr).clone()
+    }
+
+    /// Returns the address in the plan of each record that has another one in the state. The locks
+    /// of stopped applies are still at the latter.
+    pub(crate) fn new_addresses(&self) -> HashMap<Address, Address> {
+        let stored = self.stored.borrow();
+        let pairs = stored
+            .iter()
+            .filter_map(|(new, old)| Some((old.as_ref()?.addr.clone(), new.clone())));
+        pairs.filter(|(old, new)| old != new).collect()
     }
 
     /// Keeps the moves and imports of the next plan in memory. Returns the mode for
@@ -55,7 +141,12 @@ impl UnwrittenChanges {
         self.mode.replace(mode) != mode && !self.stored.take().is_empty()
     }
 
-    pub(crate) fn writes_nothing(&self) -> bool {
+    /// Spares the rest of the plan the writes that the state is going to refuse.
+    pub(crate) fn stop_writing(&self) {
+        self.mode.set(WritePolicy::Nothing);
+    }
+
+    fn writes_nothing(&self) -> bool {
         self.mode.get() == WritePolicy::Nothing
     }
 
@@ -66,6 +157,10 @@ impl UnwrittenChanges {
 
     /// Returns the records as they would be after these moves.
     pub(crate) fn move_records(&self, moves: &MoveBatch, mut records: Records) -> Records {
+        for (from, to) in moves.iter() {
+            self.carry(|carried| carry_move(carried, &records[from], to));
+        }
+
         let readers = records
             .values()
             .filter(|versioned| moves.is_followed_by(versioned));
@@ -125,6 +220,10 @@ impl UnwrittenChanges {
     /// Returns true if a move or an import is to be written. To find out whether the state allows
     /// that, it takes the lock of a node for an instant.
     pub(crate) async fn may_write(&self, locker: &Locker, address: &Address) -> bool {
+        if self.carries() {
+            return false;
+        }
+
         let mode = &self.mode;
         if mode.get() == WritePolicy::AllIfAllowed {
             let tried = match locker.acquire(address, &LockOptions::default()).await {
@@ -141,5 +240,23 @@ impl UnwrittenChanges {
                 .replace(tried.err().map(|error| error.to_string()));
         }
         mode.get() == WritePolicy::All
+    }
+}
+
+fn carry_move(carried: &mut CarriedWrites, record: &Record, to: &Address) {
+    let from = &record.addr;
+    if let Some(refresh) = carried.refreshes.remove(from) {
+        carried.refreshes.insert(to.clone(), refresh);
+    }
+
+    // A later round of the plan may move a record again, or back to where it is stored.
+    let source = carried.moves.remove(from).unwrap_or_else(|| from.clone());
+    if source == *to {
+        return;
+    }
+    if record.extras.moved_from.first() == Some(to) {
+        carried.undone_moves.insert(source);
+    } else {
+        carried.moves.insert(to.clone(), source);
     }
 }

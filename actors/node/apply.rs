@@ -27,7 +27,6 @@ use crate::cancellation::Cancellation;
 use crate::graph::DeclaredGraph;
 use crate::lock::{Confirm, NoteCreate};
 use crate::node::context::NodeContext;
-use crate::node::messages::ApplyStep;
 use crate::provider::ApplyGuard;
 use crate::run::{ErrorKind, RunError};
 use actix::MailboxError;
@@ -43,7 +42,8 @@ pub(super) async fn run(
     context: &NodeContext,
     address: &Address,
     work: &mut ApplyWork,
-    ApplyStep { part, outage }: ApplyStep,
+    part: ChangePart,
+    outage: Option<Outage>,
 ) -> StepReport {
     let mut run = Run {
         context,

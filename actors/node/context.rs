@@ -32,6 +32,8 @@ pub(crate) struct NodeContext {
     pub(crate) files: Arc<NamedFiles>,
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
+    /// True if the user has asked for a refresh, which even a plan that carries its writes records.
+    pub(crate) records_refresh: bool,
     pub(crate) local_exec: Option<LocalExec>,
     pub(crate) generator: Option<crate::ConfigGenerator>,
 }

@@ -4,8 +4,7 @@
 //! only to read.
 //!
 //! Provider calls are made only under one of the `-parallelism` permits. What a read has found is
-//! written to the state even if planning fails afterwards, so drift is never seen and then
-//! forgotten.
+//! kept even if planning fails afterwards, so that a drift check still reports it.
 //!
 //! Read next: `plan/read.rs` reads the object, and `ask.rs` makes the calls and checks their
 //! answers.
@@ -88,6 +87,8 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
 struct Refreshed {
     /// The difference between the object and its record, if the object was read.
     found: Option<ReadResult>,
+    /// True if that difference may call for a change of the object.
+    needs_change: bool,
     /// The object, where it was imported.
     imported: Option<Object>,
     /// The configuration that was generated from it.

@@ -10,6 +10,8 @@
 //! Read next: `apply_run/turn.rs` for other jobs, `apply_run/steps.rs` for the scheduling, then
 //! `node/apply.rs` for one step.
 
+mod carried;
+mod check;
 mod confirm;
 mod free;
 mod guard;
@@ -19,6 +21,7 @@ mod node_task;
 mod order;
 mod outputs;
 mod policies;
+mod restore;
 mod review;
 mod steps;
 mod turn;
@@ -27,20 +30,17 @@ pub use turn::PreviewedTurn;
 
 use super::{ApplyPlan, Inbox, others};
 use crate::evaluator::rounds::BeginApply;
-use crate::evaluator::state::{PlanInput, PublishedValue};
-use crate::evaluator::{Load, Restore};
 use crate::graph::policy::PolicyChecker;
-use crate::loaded::StateParts;
 use crate::lock::Lock;
 use crate::node::apply::StepOutcome;
 use crate::node::messages::ActorId;
 use crate::options::{ApplyOptions, LastCheck};
 use crate::planner::context::RunContext;
-use crate::record_index::RecordIndex;
 use crate::run::{Applied, RunError};
 use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
-use mark_for_refresh::Neighbours;
+use carried::SelectedWrites;
+use mark_for_refresh::{Neighbours, loses_object};
 use node_task::{NodeTask, take_jobs};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
@@ -49,7 +49,6 @@ use pravo_model::{
 };
 use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
-use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
 use pravo_store::{ApplyIntent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
@@ -73,7 +72,7 @@ pub(super) async fn apply_plan(
         super::refuse_commands(&plan.changes, &context.graph.spelling)?;
     }
 
-    let unused = plan.take_unused_answers();
+    let unused = plan.take_unused();
     let later = options.later.take();
     let is_saved = later.is_some();
     if is_saved {
@@ -122,7 +121,7 @@ struct Work {
     part: PlanPart,
     /// True if no other part of the plan follows, and no job is awaited.
     is_last: bool,
-    /// The data sources whose answers are not recorded, with their revisions.
+    /// The unused answers and the mere refreshes, with their revisions.
     unused: BTreeMap<Address, Revision>,
     is_saved: bool,
     lock_timeout: Duration,
@@ -144,8 +143,18 @@ async fn apply_part(
         options,
     } = work;
 
-    // An empty plan needs a transaction only if it is saved and has reads to mark as done.
-    if plan.is_empty() && (unused.is_empty() || !is_saved) {
+    let undone = context.locker.undo_unconfirmed(&plan.carried).await;
+    undone.map_err(|refusal| RunError::rejected("apply", &refusal, &context.graph.spelling))?;
+
+    // An empty plan needs a transaction only to log drift, or to mark the reads of a saved plan.
+    let has_drift = unused
+        .keys()
+        .any(|it| plan.carried.refreshes.contains_key(it));
+    if plan.is_empty() && !has_drift && (unused.is_empty() || !is_saved) {
+        if later.is_empty() {
+            carried::write_alone(context, &plan).await?;
+        }
+
         let state = context.locker.state();
         let outputs = state.merge_outputs(&OutputEdits::default()).await?;
         if is_last {
@@ -158,7 +167,7 @@ async fn apply_part(
     }
 
     if is_saved {
-        restore_planned_values(context, &plan).await?;
+        restore::planned_values(context, &plan).await?;
     }
     context.evaluator.ask(BeginApply).await?;
 
@@ -187,6 +196,8 @@ async fn apply_part(
         intent: Arc::new(locks::intent(&context.graph, &plan)),
         claim: NewestClaim::of(context, &plan, renewal.as_ref()),
         renewal,
+        writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
+        has_moved: false,
         jobs: take_jobs(&mut plan),
         plan,
         unused,
@@ -221,7 +232,7 @@ struct ApplyRun<'a> {
     first_actor: ActorId,
     /// The plan without its changes: those are in the jobs.
     plan: Plan,
-    /// The data sources whose answers are not recorded, with their revisions.
+    /// The unused answers and the mere refreshes, with their revisions.
     unused: BTreeMap<Address, Revision>,
     /// True if the plan was saved, in a file or in the state.
     is_saved: bool,
@@ -229,6 +240,9 @@ struct ApplyRun<'a> {
     later: Vec<Address>,
     /// True if no other part of the plan follows, and no job is awaited.
     is_last: bool,
+    writes: SelectedWrites,
+    /// True once the moves among them are written.
+    has_moved: bool,
     jobs: Vec<NodeTask>,
     /// The number of finished jobs.
     finished: usize,
@@ -314,7 +328,21 @@ impl ApplyRun<'_> {
         });
 
         let prepared = async {
-            let order = self.order(&checked?)?;
+            let check::CheckedRecords {
+                mut stored,
+                planned,
+            } = checked?;
+            self.give_records_to_jobs(&planned);
+            let order = self.order(&planned)?;
+
+            // Nothing can refuse the plan any more, so its writes begin here.
+            if !self.plan.carried.is_empty() {
+                self.write_carried(&mut stored).await?;
+                self.give_records_to_jobs(&stored);
+            }
+            if self.changes().any(loses_object) {
+                self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &stored);
+            }
             self.confirm_moves_and_imports().await?;
             if self.is_last {
                 turn::note_attempt(self.context, &self.plan).await?;
@@ -336,61 +364,6 @@ impl ApplyRun<'_> {
         }
     }
 
-    /// Reads the records under the locks, and returns them. Fails if the plan is stale.
-    async fn check_plan(&mut self) -> Result<Records, RunError> {
-        // The locks are checked first, so that an apply which ends in between shows in the records.
-        self.check_other_applies().await?;
-        if let Some(LastCheck(check)) = self.last_check.take() {
-            let checked = tokio::task::spawn_blocking(check).await;
-            checked.map_err(|_| actor_ended("the check of other roots"))??;
-        }
-
-        let addresses: Vec<Address> = self
-            .plan
-            .expects
-            .keys()
-            .chain(self.plan.reads.keys())
-            .cloned()
-            .collect();
-        let (policies, records, others) = tokio::join!(
-            self.check_policies(),
-            self.context.locker.state().some_records(&addresses),
-            self.other_records()
-        );
-        policies?;
-        let mut records = records?;
-
-        let changed = stale_with(&self.plan, self.changes(), |address| {
-            records.get(address).map(|stored| &stored.value)
-        });
-        if !changed.is_empty() {
-            let spelling = &self.context.graph.spelling;
-            let reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
-            return Err(RunError::stale(
-                self.is_saved,
-                &reasons,
-                &self.context.graph.spelling.commands,
-            ));
-        }
-
-        // Records that the plan does not name can forbid a destroy too, such as a new dependent.
-        if let Some(others) = others? {
-            records.extend(others);
-            let objections = self.objections(&records);
-            if !objections.is_empty() {
-                return Err(RunError::stale(
-                    self.is_saved,
-                    &objections,
-                    &self.context.graph.spelling.commands,
-                ));
-            }
-            self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &records);
-        }
-
-        self.give_records_to_jobs(&records);
-        Ok(records)
-    }
-
     /// Gives each job its record. A record that changes also learns what its object uses
     /// indirectly.
     fn give_records_to_jobs(&mut self, records: &Records) {
@@ -400,6 +373,13 @@ impl ApplyRun<'_> {
             };
 
             let mut record = Versioned::clone(stored);
+            let carried = &self.plan.carried;
+            if let Some(refresh) = carried.refreshes.get(&stored.addr) {
+                record.value = refresh.merged_into(stored);
+            }
+            subject.must_be_written = carried.refreshes.contains_key(&stored.addr)
+                || carried.moves.contains_key(&stored.addr);
+
             if subject.change.is_change() {
                 let used =
                     uses::through_records(stored.used(), |node| Some(&records.get(node)?.value));
@@ -555,27 +535,6 @@ impl ApplyRun<'_> {
             .map(|job| &job.address)
             .chain(&self.later)
     }
-}
-
-/// Gives the evaluator the values that it had when a saved plan was made.
-async fn restore_planned_values(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let records = RecordIndex::new(
-        &context.graph,
-        context.records(StateParts::Records).await?.records,
-    );
-    let input = PlanInput::of(records, context.nodes.clock.now());
-    context.evaluator.ask(Load(input)).await?;
-
-    let mut values = Vec::new();
-    for change in plan.changes.iter().chain(&plan.unused_answers) {
-        if let Some(object) = change.after.clone()
-            && let Some(index) = context.graph.index(&change.address)
-        {
-            let pending = change.action.is_change() || change.deferred();
-            values.push((index, PublishedValue::of(object, pending)));
-        }
-    }
-    context.evaluator.ask(Restore(values)).await
 }
 
 fn set_outputs(applied: &mut Applied, outputs: Result<Outputs, RunError>) {

@@ -18,6 +18,7 @@ mod needs;
 mod outputs;
 mod postponed;
 mod recorded;
+mod refreshes;
 mod renamed;
 mod sensitive;
 mod summary;
@@ -34,6 +35,7 @@ use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use actix::Addr;
+use pravo_model::record::CarriedWrites;
 use pravo_model::{Address, Revision};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::saved::Selection;
@@ -41,7 +43,7 @@ use pravo_plan::{
     Action, Change, DecidingValue, DeferredWork, LeftAlone, ObservedJobs, OutputChanges, Plan,
     PlanHeader, PlanMode, PlanProvider, PlannedState, Reason, Refresh, reach,
 };
-use pravo_store::LockError;
+use pravo_store::{InheritLocks, LockError};
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,6 +54,7 @@ pub(super) struct PlannedWork {
     pub(super) expected: expected::Expected,
     pub(super) outputs: OutputChanges,
     pub(super) postponed: DeferredWork,
+    carried: CarriedWrites,
     drift: Vec<Change>,
     blast_radius: usize,
     scoped_reads: Option<usize>,
@@ -75,11 +78,16 @@ pub(super) async fn gather(
     let (outputs, held_outputs) = outputs::find(context, findings, options).await?;
     let postponed = postponed::find(context, findings, options, held_outputs).await?;
 
-    // The revisions are listed first, because the entries are then taken out of the findings.
-    let expected = expected::list(graph, findings, options);
     let scoped_reads = summary::scoped_reads(graph, findings, options);
     let (mut entries, blast_radius) = take_entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
+
+    let unwritten = &context.nodes.unwritten;
+    if unwritten.carries() {
+        refreshes::mark(unwritten, findings, &mut entries);
+    }
+    let carried = unwritten.take_carried();
+    let expected = expected::list(graph, findings, options, &entries, &carried);
 
     // These plans are never applied, so neither reservations nor provisioners concern them.
     let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
@@ -135,6 +143,7 @@ pub(super) async fn gather(
         expected,
         outputs,
         postponed,
+        carried,
         drift,
         blast_radius,
         scoped_reads,
@@ -188,6 +197,9 @@ impl PlannedWork {
             warnings: self.warnings,
             expects: self.expected.expects,
             reads: self.expected.reads,
+            input_digests: self.expected.input_digests,
+            carried: self.carried,
+            take_over: options.take_over.clone(),
             planned_states: self.planned_states,
             needs: needs.unwrap_or_default(),
             unused_answers: Vec::new(),
@@ -205,13 +217,14 @@ async fn clear_left_locks(
     findings: &mut PlanResults,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
-    let finished = announce::stopped_creates(context, findings).await;
-    if context.nodes.unwritten.writes_nothing() {
-        return Ok(());
-    }
+    let mut finished = announce::stopped_creates(context, findings).await;
+    finished.retain(|lock| context.nodes.unwritten.may_clear_lock(&lock.addr));
 
     for lock in finished {
-        let clear = ClearLock(lock.addr.clone(), Some(lock));
+        let clear = ClearLock(
+            lock.addr,
+            InheritLocks::Only(lock.txn.into_iter().collect()),
+        );
         if transaction.send(clear).await.is_err() {
             return Err(RunError::failed("the transaction ended"));
         }
@@ -360,7 +373,7 @@ fn refuse_reserved(
     let changed: BTreeSet<&Address> = changes
         .iter()
         .filter(|it| it.needs_consent() || it.deferred())
-        .map(|it| &it.address)
+        .flat_map(|it| it.moved_from().into_iter().chain([&it.address]))
         .collect();
 
     for lock in &findings.locks {

@@ -9,7 +9,7 @@ use pravo_model::{
 };
 use pravo_plan::{Change, DeferredWork, Plan, PlannedState, Reason};
 use pravo_store::{LockError, RunningApply};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -100,20 +100,25 @@ pub(super) fn exceeds(changes: &[Change], renewal: &ForcedChanges) -> bool {
 }
 
 /// Returns a digest of all that an apply can change and a plan leaves as it is. The records must be
-/// sorted.
+/// sorted. Those that `await_take_over` have no lasting generations yet.
 pub(super) fn digest<'a>(
-    changed: &BTreeMap<Address, Revision>,
+    changes: &[Change],
     records: impl Iterator<Item = &'a Record>,
     outputs: Option<&Outputs>,
+    await_take_over: bool,
 ) -> String {
+    let changes = changes.iter().filter(|it| !it.is_mere_refresh());
+    let changed = BTreeSet::from_iter(changes.map(|it| &it.address));
+
     let mut text = outputs.cloned().unwrap_or_default().to_text();
     for record in records.filter(|it| it.mode == Mode::Managed) {
-        if changed.contains_key(&record.addr) {
+        if changed.contains(&record.addr) {
             continue;
         }
 
+        let generation = record.generation.as_ref().filter(|_| !await_take_over);
         let facts = (
-            (&record.addr, &record.generation, &record.config_hash),
+            (&record.addr, generation, &record.config_hash),
             (record.applied_at, record.refreshed_at.is_none()),
             (&record.dependencies, record.recorded_lifecycle()),
         );

@@ -3,9 +3,8 @@
 //! The planner calls [`make_plan`] as a phase. The steps are in [`PlanRun::plan_all`], and each of
 //! the submodules adds the methods for one of them.
 //!
-//! A plan changes no object. It does write to the state: what it has read, moves and imports. A
-//! node that fails does not end the plan, so that all errors are reported together, and always in
-//! the same order.
+//! A plan changes no object, and `writes.rs` says what it may write to the state. A node that fails
+//! does not end the plan, so that all errors are reported together, and always in the same order.
 //!
 //! Read next: `plan_run/propagate.rs` visits the nodes, and `gather.rs` turns the findings into a
 //! plan.
@@ -356,13 +355,19 @@ impl<'a> PlanRun<'a> {
         Some(format!("the plan is not in the log of the state: {why}"))
     }
 
-    /// Returns the locks that stopped applies left.
+    /// Returns the locks that stopped applies left, by the addresses that their records have now.
     fn left_locks(&self) -> HashMap<Address, Lock> {
+        let moved = self.context.nodes.unwritten.new_addresses();
         self.findings
             .locks
             .iter()
             .filter(|lock| self.context.locker.stopped_apply_of(lock).is_some())
-            .map(|lock| (lock.addr.clone(), lock.value.clone()))
+            .map(|lock| {
+                (
+                    moved.get(&lock.addr).unwrap_or(&lock.addr).clone(),
+                    lock.value.clone(),
+                )
+            })
             .collect()
     }
 

@@ -1,4 +1,5 @@
-//! The writes that a plan makes: refreshed records, imports and moves.
+//! The writes outside the locks of an apply: refreshed records, and the imports and moves of a plan
+//! in CUE.
 //!
 //! A plan holds no locks, so each of these takes its own for the time of the write. A job reads
 //! the mark of the newest job under them, so that it leaves no move or import if it is superseded.
@@ -10,8 +11,10 @@ use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
 };
-use pravo_model::{Action, Address, Lock, Record, Spelling, TouchedNode};
-use pravo_store::{Error, LockError, LockOptions, Locker, ReleaseMode, State, Version, Versioned};
+use pravo_model::{Action, Address, Record, Spelling, TouchedNode};
+use pravo_store::{
+    Error, InheritLocks, LockError, LockOptions, Locker, ReleaseMode, State, Version, Versioned,
+};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,6 +26,8 @@ pub(crate) struct WriteBack {
     pub(crate) next: Record,
     /// The entry for the log, if the write is worth one.
     pub(crate) touched: Option<TouchedNode>,
+    /// The stopped applies whose lock the write may remove, because the refresh came after them.
+    pub(crate) inherit: InheritLocks,
 }
 
 /// Writes the record of an imported object under a brief lock.
@@ -54,11 +59,10 @@ pub(crate) enum WriteBackOutcome {
     Moved,
 }
 
-/// Removes the lock that a stopped apply left on a node that has been verified. If the lock is
-/// given, a newer one is left alone.
+/// Removes the lock that a stopped apply left on a node that has been verified since.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct ClearLock(pub(crate) Address, pub(crate) Option<Lock>);
+pub(crate) struct ClearLock(pub(crate) Address, pub(crate) InheritLocks);
 
 impl Handler<WriteBack> for Transaction {
     type Result = ResponseActFuture<Self, Result<WriteBackOutcome, Error>>;
@@ -66,7 +70,8 @@ impl Handler<WriteBack> for Transaction {
     fn handle(&mut self, message: WriteBack, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
         let touched = message.touched;
-        let work = async move { write_back(&locker, message.read, message.next).await };
+        let work =
+            async move { write_back(&locker, message.read, message.next, message.inherit).await };
         Box::pin(work.into_actor(self).map_ok(move |back, transaction, _| {
             if matches!(back, WriteBackOutcome::Written(_)) {
                 transaction.touched.extend(touched);
@@ -205,12 +210,20 @@ async fn write_new(
     })
 }
 
+fn brief_lock(inherit: InheritLocks) -> LockOptions {
+    LockOptions {
+        inherit,
+        ..LockOptions::default()
+    }
+}
+
 async fn write_back(
     locker: &Locker,
     read: Versioned<Record>,
     next: Record,
+    inherit: InheritLocks,
 ) -> Result<WriteBackOutcome, Error> {
-    let held = match locker.acquire(&next.addr, &LockOptions::default()).await {
+    let held = match locker.acquire(&next.addr, &brief_lock(inherit)).await {
         Ok(held) => held,
         Err(LockError::State(error)) => return Err(error),
         Err(LockError::Held { .. } | LockError::Left { .. }) => return Ok(WriteBackOutcome::Held),
@@ -254,16 +267,13 @@ impl Handler<ClearLock> for Transaction {
 
     fn handle(
         &mut self,
-        ClearLock(address, read): ClearLock,
+        ClearLock(address, inherit): ClearLock,
         _: &mut Self::Context,
     ) -> Self::Result {
         let locker = self.locker.clone();
         Box::pin(async move {
-            let cleared = match locker.acquire(&address, &LockOptions::default()).await {
-                Ok(held) if read.is_none() || held.previous.as_deref() == read.as_ref() => {
-                    locker.release(held, ReleaseMode::Written).await
-                }
-                Ok(held) => locker.release(held, ReleaseMode::Nothing).await,
+            let cleared = match locker.acquire(&address, &brief_lock(inherit)).await {
+                Ok(held) => locker.release(held, ReleaseMode::Written).await,
                 Err(LockError::State(error)) => Err(error),
                 Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };

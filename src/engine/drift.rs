@@ -68,6 +68,8 @@ impl Project {
             deciding_values: options.due.map(|_| Default::default()),
             save: true,
             must_last: false,
+            will_write: false,
+            records_refresh: true,
             writes: WritePolicy::Reads,
             ..Options::default()
         };

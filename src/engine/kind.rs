@@ -35,6 +35,8 @@ pub(crate) enum StateAccess {
     Export,
     /// The operation makes a plan that is not kept.
     Plan,
+    /// The operation makes a plan whose apply will have to take over the state file.
+    Save,
     /// The operation needs a state that lasts.
     Write,
 }

@@ -28,7 +28,7 @@ use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::state::{publish_after, publish_after_apply};
 use crate::{search, stored};
-use pravo_actors::{ApplyOptions, WritePolicy};
+use pravo_actors::ApplyOptions;
 use pravo_model::Event;
 use pravo_model::policy::GrantedApprovals;
 use pravo_plan::saved::SavedPlanData;
@@ -114,40 +114,7 @@ impl Planned {
         let mut given_rules = policies::load_given(&context, &options.policies)?;
         given_rules.extend_from_slice(&earlier.rules);
 
-        let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-        let made = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
-            let mut session = options.for_session(time_left, context.storage.wants_seal());
-            // Nothing will confirm the moves and imports of a plan that is only shown.
-            if context.is_folder() && options.purpose == Purpose::Show && !options.read_only {
-                session.writes = WritePolicy::Reads;
-            }
-            session.trunk = options.trunk(&context);
-            session.done = Arc::clone(&earlier.revisions);
-            session.limit.clone_from(&earlier.limit);
-
-            let run = Run::start_from(&context, options.base.as_deref(), session, cancel)
-                .inspect_err(|error| context.announce_wait(error, time_left))?;
-            let plan = run.plan_with_policies(&given_rules)?;
-            Ok((run, plan))
-        });
-        let (run, mut plan) =
-            made.inspect_err(|error| successor::note_failure(&context, options, error))?;
-        if !options.destroy && plan.changes.iter().any(Change::destroys) {
-            plan.warnings.extend(context.warnings_of_missing_types());
-        }
-        plan.warnings = plan
-            .warnings
-            .into_iter()
-            .map(|it| options.rewritten(it))
-            .collect();
-
-        let mut document = PlanDocument::new(SavedPlanData::new(plan, run.inputs.clone()));
-        context.keep_outputs_read(&mut document.saved.inputs);
-        document.saved.before_drift = run.objects_before_drift(document.plan())?;
-        let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();
-        document.saved.notices = misnamed.iter().map(|it| misnamed_warning(it)).collect();
-        document.lists_skipped = options.include_skipped;
-
+        let (run, document) = start_and_plan(&context, options, &earlier, &given_rules)?;
         let mut planned = Self {
             document,
             options: options.clone(),
@@ -219,7 +186,7 @@ impl Planned {
             ));
         }
         if self.run.is_temporary {
-            self = self.take_over_and_plan_again()?;
+            self.take_over_and_plan_again(Purpose::Apply)?;
         }
 
         if self.has_paused {
@@ -366,24 +333,69 @@ impl Planned {
     }
 
     /// Takes over the state of a Terraform folder, and makes sure that the plan is the same there.
-    fn take_over_and_plan_again(self) -> Result<Self, Error> {
-        drop(self.run);
+    fn take_over_and_plan_again(&mut self, purpose: Purpose) -> Result<(), Error> {
+        self.run.end();
 
         let options = PlanOptions {
-            purpose: Purpose::Apply,
-            ..self.options
+            purpose,
+            ..self.options.clone()
         };
-        let mut again = Self::make(self.context, &options)?;
-        again.has_paused = self.has_paused;
-
-        if !have_same_effects(again.document.plan(), self.document.plan()) {
+        self.context.start_collecting_warnings();
+        let (run, again) =
+            start_and_plan(&self.context, &options, &self.earlier, &self.given_rules)?;
+        if !have_same_effects(again.plan(), self.document.plan()) {
             return Err(Error::stale(format!(
                 "the plan has changed since it was shown; run {} again",
-                again.context.command("apply")
+                self.context.command("apply")
             )));
         }
-        Ok(again)
+
+        self.run = run;
+        self.document = again;
+        self.has_passed = false;
+        self.admitted = None;
+        self.keep_collected_warnings();
+        Ok(())
     }
+}
+
+/// Starts the actors, and lets them make the plan.
+fn start_and_plan(
+    context: &Context,
+    options: &PlanOptions,
+    earlier: &EarlierRounds,
+    given_rules: &NamedRules,
+) -> Result<(Run, PlanDocument), Error> {
+    let (timeout, cancel) = (options.lock_timeout, &options.cancel);
+    let made = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
+        let mut session = options.for_session(context, time_left);
+        session.trunk = options.trunk(context);
+        session.done = Arc::clone(&earlier.revisions);
+        session.limit.clone_from(&earlier.limit);
+
+        let run = Run::start_from(context, options.base.as_deref(), session, cancel)
+            .inspect_err(|error| context.announce_wait(error, time_left))?;
+        let plan = run.plan_with_policies(given_rules)?;
+        Ok((run, plan))
+    });
+    let (run, mut plan) =
+        made.inspect_err(|error| successor::note_failure(context, options, error))?;
+    if !options.destroy && plan.changes.iter().any(Change::destroys) {
+        plan.warnings.extend(context.warnings_of_missing_types());
+    }
+    plan.warnings = plan
+        .warnings
+        .into_iter()
+        .map(|it| options.rewritten(it))
+        .collect();
+
+    let mut document = PlanDocument::new(SavedPlanData::new(plan, run.inputs.clone()));
+    context.keep_outputs_read(&mut document.saved.inputs);
+    document.saved.before_drift = run.objects_before_drift(document.plan())?;
+    let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();
+    document.saved.notices = misnamed.iter().map(|it| misnamed_warning(it)).collect();
+    document.lists_skipped = options.include_skipped;
+    Ok((run, document))
 }
 
 fn have_same_effects<'a>(one: &'a Plan, other: &'a Plan) -> bool {

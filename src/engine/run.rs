@@ -46,7 +46,7 @@ use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Locker;
 use pravo_store::plans::Baseline;
-use start::{PendingRun, StartChecks, locker_for, may_write};
+use start::{PendingRun, StartChecks, carries_writes, locker_for, may_write, writes_later};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -98,6 +98,14 @@ pub(crate) struct Run {
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
     pub(crate) is_temporary: bool,
+    /// True if a plan leaves its writes to the apply.
+    carries_writes: bool,
+    /// True if the backend has yet to get ready for writing.
+    is_unprepared: bool,
+    /// True if the moves of a killed command are finished only in memory.
+    has_unfinished_moves: bool,
+    /// True once the listener has heard of its end.
+    has_ended: bool,
 }
 
 impl Run {
@@ -169,6 +177,7 @@ impl Run {
             mut options,
             loaded,
             spelling,
+            has_unfinished_moves,
             ..
         } = start;
         let StartChecks {
@@ -178,7 +187,9 @@ impl Run {
             plan_with_moved_records,
         } = checked;
 
-        let locker = locker_for(context, &opened, &mut options.writes)?;
+        let locker = locker_for(context, &specification, &opened, &mut options)?;
+        let carries_writes = carries_writes(&specification);
+        let is_unprepared = writes_later(&specification, &options);
         let inputs = if context.storage.has_scratch_states {
             PlanInputs::default()
         } else {
@@ -233,6 +244,10 @@ impl Run {
             positions,
             backend,
             is_temporary: opened.is_temporary,
+            carries_writes,
+            is_unprepared,
+            has_unfinished_moves,
+            has_ended: false,
         })
     }
 
@@ -277,6 +292,9 @@ impl Run {
     /// Applies a plan.
     pub(crate) fn apply(&self, mut options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
         self.check_commands(&plan)?;
+        if self.is_unprepared {
+            self.context.storage.writer(self.locker.state().clone())?;
+        }
 
         let moves_or_imports = plan
             .changes
@@ -288,8 +306,11 @@ impl Run {
         let changes_file = self.backend.as_ref().is_some_and(|it| it.is_published)
             && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
                 || plan.outputs.to_write().next().is_some());
-        let will_change =
-            plan.has_changes() || moves_or_imports || !drift.is_empty() || changes_file;
+        let will_change = plan.has_changes()
+            || self.has_unfinished_moves
+            || moves_or_imports
+            || !drift.is_empty()
+            || changes_file;
         if will_change {
             self.begin_changes()?;
         }
@@ -358,7 +379,8 @@ impl Run {
             .values()
             .filter(|it| it.is_marked() && drift.get(&it.addr) == Some(&it.gone));
         let unchanged = unchanged.map(|it| it.as_ref().clone()).collect();
-        self.context.wait(self.locker.accept_drift(unchanged))
+        self.context
+            .wait(self.locker.accept_drift(unchanged, self.carries_writes))
     }
 
     /// Fails if the run has a pulled copy in place of the state, so that its plan can only be
@@ -370,7 +392,8 @@ impl Run {
         }
     }
 
-    /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own.
+    /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own, and
+    /// finishes the moves of a command that was killed.
     pub(crate) fn begin_changes(&self) -> Result<(), Error> {
         if self.is_temporary {
             return Err(Error::failed("the state has not been taken over"));
@@ -388,7 +411,15 @@ impl Run {
                 let begun = folder.begin_changes(backend, self.locker.state(), &self.cancel);
                 begun.inspect_err(|error| self.context.announce_wait(error, time_left))
             },
-        )
+        )?;
+
+        if self.has_unfinished_moves {
+            self.context.wait(async {
+                let finished = self.locker.finish_moves_for_apply().await;
+                finished.map_err(|refusal| RunError::rejected("apply", &refusal, &self.spelling))
+            })?;
+        }
+        Ok(())
     }
 
     /// Warns if an apply would leave Terraform's state file behind.
@@ -425,12 +456,13 @@ impl Run {
             Some(id) => self.locker.for_plan(id),
             None => self.locker.clone(),
         };
-        let nodes: BTreeSet<Address> = plan
+        let mut nodes: BTreeSet<Address> = plan
             .changes
             .iter()
             .filter(|change| change.needs_consent() || change.deferred())
             .map(|change| change.address.clone())
             .collect();
+        nodes.extend(plan.carried.moves.values().cloned());
 
         let until = self.context.wait(async {
             let reserved = locker.reserve_all(&nodes, span, self.lock_timeout).await;
@@ -489,6 +521,18 @@ impl Run {
         self.early_plugins.take();
         self.deliver_events();
     }
+
+    /// Ends the plugins and tells the listener, before another run takes the place of this one.
+    pub(crate) fn end(&mut self) {
+        self.close_plugins();
+        self.announce_end();
+    }
+
+    fn announce_end(&mut self) {
+        if !std::mem::replace(&mut self.has_ended, true) {
+            self.context.emit(&Event::RunEnded);
+        }
+    }
 }
 
 impl Drop for Run {
@@ -498,11 +542,11 @@ impl Drop for Run {
             session.close_without_waiting();
         }
         self.deliver_events();
-        self.context.emit(&Event::RunEnded);
+        self.announce_end();
     }
 }
 
-/// Opens the state. That of a Terraform folder is taken over if the run's results have to last.
+/// Opens the state. That of a Terraform folder is taken over only if the run is sure to write.
 pub(crate) fn open_state(
     context: &Context,
     specification: &CachedConfig,
@@ -523,23 +567,17 @@ pub(crate) fn open_state(
         ));
     }
 
-    let may_take_over = options.must_last && options.writes != WritePolicy::Nothing;
-    let access = if may_take_over {
-        StateAccess::Write
-    } else {
-        StateAccess::Plan
+    let writes_later = writes_later(specification, options);
+    let access = match options.writes {
+        _ if !options.must_last => StateAccess::Plan,
+        _ if writes_later => StateAccess::Save,
+        WritePolicy::Nothing => StateAccess::Plan,
+        _ => StateAccess::Write,
     };
-
     let opened = context.open_root(settings, access, Some(specification.declarations()))?;
-    if opened.is_temporary && options.must_last {
-        return Err(Error::failed(
-            "a plan can be saved only once pravo has its own state here; leave out -read-only",
-        ));
-    }
 
     // A bucket can get ready for writing while the records are read.
-    let will_write =
-        options.writes == WritePolicy::All && may_write(&opened) && !opened.is_temporary;
+    let will_write = options.writes == WritePolicy::All && may_write(&opened) && !writes_later;
     if will_write
         && opened.state.meta().is_some()
         && let StateLocation::Bucket(location) = &settings.state

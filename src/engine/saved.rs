@@ -13,6 +13,7 @@ mod file;
 mod handle;
 mod limit;
 mod stored;
+mod take_over;
 
 pub use handle::{ApplyOptions, PlanRef, SavedPlan};
 
@@ -68,16 +69,17 @@ fn apply(
     let applied = match plan {
         PlanRef::File(path) => {
             let file = PlanFile::to_apply(context, path);
-            let saved = file::read(context, &file, expected)?;
+            let saved = file::read(context, &file, expected, options)?;
             if limit::applies_to(&saved, options) {
                 limit::run(project, context, &file, saved, &request, show)
             } else {
                 // A pipe can be read only once, and a file may have changed before a retry.
                 let first = Cell::new(Some(saved));
                 retry(&|request| {
-                    let saved = first
-                        .take()
-                        .map_or_else(|| file::read(context, &file, expected), Ok)?;
+                    let saved = first.take().map_or_else(
+                        || file::read(context, &file, expected, &request.options),
+                        Ok,
+                    )?;
                     file::run(context, file.clone(), &saved, request)
                 })
             }
@@ -281,12 +283,7 @@ fn start_unless_stale(
         is_stored: request.is_stored,
     });
 
-    let specification = run::load(context, saved.plan.is_destroy())
-        .or_else(|error| load_if_edited(context, saved).ok_or(error))?;
-    for description in saved.inputs.changed_files(specification.files()) {
-        context.emit(&Event::FileChanged { description });
-    }
-
+    let specification = load(context, saved)?;
     let options = Options {
         selection: request.options.selection.clone(),
         lock_timeout: request.options.lock_timeout,
@@ -303,6 +300,16 @@ fn start_unless_stale(
         StartMode::Saved(current),
         &request.options.cancel,
     )
+}
+
+/// Loads the specification, and names the files that differ from those of the plan.
+fn load(context: &Context, saved: &SavedPlanData) -> Result<pravo_spec::CachedConfig, Error> {
+    let specification = run::load(context, saved.plan.is_destroy())
+        .or_else(|error| load_if_edited(context, saved).ok_or(error))?;
+    for description in saved.inputs.changed_files(specification.files()) {
+        context.emit(&Event::FileChanged { description });
+    }
+    Ok(specification)
 }
 
 /// Loads a specification that was edited to read an output which the plan has not kept. The plan is

@@ -20,6 +20,7 @@ pub use crate::kind::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
+pub(crate) use edited::EditTarget;
 pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use exchange::{publish_after, publish_after_apply};
 pub(crate) use file::StateFile;

@@ -11,7 +11,7 @@ use pravo_model::{Address, AttributePath, Record, json, sensitive};
 use pravo_plan::Plan;
 use pravo_plan::saved::SavedPlanData;
 use pravo_render::terraform_json::{Surroundings, Unchanged};
-use pravo_store::State;
+use pravo_store::{State, moves};
 use std::collections::HashSet;
 
 /// Reads the surroundings of a plan. It warns of each part that can't be read, and leaves it empty.
@@ -45,7 +45,9 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
         is_temporary,
         ..
     } = context.open_root(&context.settings()?, StateAccess::Show, None)?;
-    let is_first_plan = is_temporary || state.meta().is_none() && plan.summary.skipped == 0;
+    let is_first_plan = is_temporary
+        || plan.take_over.is_some()
+        || state.meta().is_none() && plan.summary.skipped == 0;
     if state.lineage() != Some(&plan.header.lineage) && !is_first_plan {
         return Err(Error::stale(format!(
             "the plan was not made for {}",
@@ -59,7 +61,9 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
         HashSet::<&Address>::from_iter(changed),
         Schemas::new(context),
     );
-    for stored in context.wait(state.records())?.values() {
+    let mut records = context.wait(state.records())?;
+    moves::as_planned(&mut records, &plan.carried);
+    for stored in records.values() {
         if !stored.gone && !changed.contains(&stored.addr) {
             found.unchanged.push(unchanged(stored, &mut schemas)?);
         }

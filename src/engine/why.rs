@@ -52,7 +52,7 @@ impl Project {
             &options.cancel,
             AttemptScope::OneStep,
             |time_left| {
-                let mut session = options.for_session(time_left, false);
+                let mut session = options.for_session(&context, time_left);
                 if !options.read_only {
                     session.writes = WritePolicy::Reads;
                 }

@@ -1,12 +1,14 @@
 //! The state of one resource or data source.
 
 mod attributes;
+mod carried;
 mod moves;
 mod packed;
 mod provider;
 mod rare;
 
 pub use attributes::{Attributes, PrivateData};
+pub use carried::{CarriedRefresh, CarriedWrites};
 pub use moves::{MoveBatch, MoveHistory, PendingMove};
 pub use packed::PackedRecords;
 pub use provider::{ProviderConfig, SecretOrigins};
@@ -413,6 +415,16 @@ impl Record {
     /// Returns true if a read found drift, and no apply has written the record since.
     pub fn is_marked(&self) -> bool {
         self.extras.drifted_at.is_some() || self.gone
+    }
+
+    /// Returns a digest of what it says about its object.
+    pub fn object_digest(&self) -> String {
+        let text = if self.gone {
+            ""
+        } else {
+            self.attributes.text()
+        };
+        crate::hash::sha256_hex(text.as_bytes())
     }
 
     /// Returns true if it comes from a state file, and no apply has written it since.

@@ -157,8 +157,8 @@ pub struct ChangeExtras {
     /// For the delete of something undeclared: who created it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created: Option<Authorship>,
-    /// True for a data source whose answer differs only in what nothing uses. The apply works with
-    /// the answer, but neither locks nor writes the record.
+    /// True if the apply works with the new values, but does not lock the record. See
+    /// [`Change::is_unused_answer`] and [`Change::is_mere_refresh`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unused: bool,
     /// True if the plan does not show such an answer.
@@ -199,6 +199,18 @@ impl Change {
     /// Returns true if the read is deferred to the apply.
     pub fn deferred(&self) -> bool {
         self.read == Some(ReadKind::Deferred)
+    }
+
+    /// Returns true for a data source whose answer differs only in what nothing uses. The apply
+    /// does not record it.
+    pub fn is_unused_answer(&self) -> bool {
+        self.extras.unused && self.mode == Mode::Data
+    }
+
+    /// Returns true for a resource that has drifted and needs no change. The apply records the new
+    /// values under the same revision, unless another command is working on the record.
+    pub fn is_mere_refresh(&self) -> bool {
+        self.extras.unused && self.mode == Mode::Managed
     }
 
     /// Returns true if the text of a plan shows this change.

@@ -34,8 +34,8 @@ pub use closing::{Summary, some_of};
 pub use document::{EntryFilter, document};
 pub use outputs::{OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 pub use plan::{
-    DecidingValue, DeferredWork, LeftAlone, ObservedJobs, Plan, PlanHeader, PlanMode, PlanProvider,
-    PlannedState, UsedEphemeral,
+    DecidingValue, DeferredWork, LeftAlone, ObservedJobs, PendingTakeOver, Plan, PlanHeader,
+    PlanMode, PlanProvider, PlannedState, UsedEphemeral,
 };
 pub use pravo_model::Mode;
 pub use pravo_model::{AttributePath as Path, PathStep};

@@ -9,6 +9,7 @@ use crate::outputs::OutputChanges;
 use crate::reason::Wording;
 use crate::{Change, Reason, Summary};
 use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
+use pravo_model::record::CarriedWrites;
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
 use serde::{Deserialize, Serialize};
@@ -179,6 +180,16 @@ pub struct DeferredWork {
     pub left_out: Vec<Address>,
 }
 
+/// The state of a Terraform folder that was only in memory when a plan was made.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PendingTakeOver {
+    /// The digest of the backend and the workspace.
+    pub place: String,
+    /// The lineage of the stored state, once the plan has its revisions.
+    #[serde(skip)]
+    pub lineage: Option<String>,
+}
+
 /// The whole plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
@@ -225,6 +236,16 @@ pub struct Plan {
     pub expects: BTreeMap<Address, Revision>,
     /// The expected revision of all their transitive dependencies.
     pub reads: BTreeMap<Address, Revision>,
+    /// The digest of the object of each resource among those. A refresh in a Terraform folder may
+    /// change an object without a new revision. Only a plan that is to be saved has them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub input_digests: BTreeMap<Address, String>,
+    /// The refreshes, moves and imports that the apply has to write.
+    #[serde(default, skip_serializing_if = "CarriedWrites::is_empty")]
+    pub carried: CarriedWrites,
+    /// Set if the plan was made from Terraform's file, which the apply has to take over first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub take_over: Option<PendingTakeOver>,
     /// The provider's plan for each change.
     #[serde(rename = "frozen")]
     pub planned_states: BTreeMap<Address, Box<PlannedState>>,
@@ -247,6 +268,12 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Returns the lineage of the state that the plan can be applied to.
+    pub fn lineage(&self) -> &str {
+        let taken_over = self.take_over.as_ref().and_then(|it| it.lineage.as_ref());
+        taken_over.unwrap_or(&self.header.lineage)
+    }
+
     /// Returns true if the plan changes an object, a `$lifecycle`, an output or a policy.
     pub fn has_changes(&self) -> bool {
         self.changes.iter().any(Change::needs_consent)
@@ -334,7 +361,7 @@ impl Plan {
 
     /// Returns true if the plan is empty but for unused answers.
     pub fn writes_nothing(&self) -> bool {
-        self.changes.iter().all(|change| change.extras.unused)
+        self.changes.iter().all(Change::is_unused_answer)
             && !self.has_changes()
             && !self.forgets_drift()
     }
@@ -346,14 +373,17 @@ impl Plan {
             && self.policies.is_empty()
     }
 
-    /// Takes the unused answers out of the changes, so that their records are only read. Returns
-    /// the revisions of those records.
-    pub fn take_unused_answers(&mut self) -> BTreeMap<Address, Revision> {
-        let unused = self.changes.extract_if(.., |change| change.extras.unused);
-        let revisions: BTreeMap<_, _> = unused
-            .filter_map(|change| self.expects.remove_entry(&change.address))
-            .collect();
-        self.reads.extend(revisions.clone());
+    /// Takes the unused answers and the mere refreshes out of the changes, because the apply does
+    /// not lock their records. Returns the revisions of those records.
+    pub fn take_unused(&mut self) -> BTreeMap<Address, Revision> {
+        let mut revisions = BTreeMap::new();
+        for change in self.changes.extract_if(.., |change| change.extras.unused) {
+            let expected = self.expects.remove_entry(&change.address);
+            if change.is_unused_answer() {
+                self.reads.extend(expected.clone());
+            }
+            revisions.extend(expected);
+        }
         revisions
     }
 

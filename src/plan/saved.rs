@@ -26,6 +26,10 @@ const FORMAT: u64 = 1;
 /// The format of a plan in which a dependency is a group. A state with groups has the same number.
 const GROUPS_FORMAT: u64 = 3;
 
+/// The format of a plan whose apply has to write its refreshes, moves or imports, or take over a
+/// state. An earlier release would skip that.
+const CARRYING_FORMAT: u64 = 4;
+
 /// The values that the specification read from the planning machine. The apply reuses them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct PlanInputs {
@@ -180,10 +184,17 @@ impl SavedPlanData {
             .flat_map(|change| change.dependencies.iter());
         let needs = self.plan.needs.values().flatten();
         let has_groups = dependencies.chain(needs).any(Address::is_group);
+        let format = if !self.plan.carried.is_empty() || self.plan.take_over.is_some() {
+            CARRYING_FORMAT
+        } else if has_groups {
+            GROUPS_FORMAT
+        } else {
+            FORMAT
+        };
 
         let schemas = changes.map(|change| (schema_key(change), &*change.schema));
         let mut bytes = serde_json::to_vec(&File {
-            format: if has_groups { GROUPS_FORMAT } else { FORMAT },
+            format,
             pravo: env!("CARGO_PKG_VERSION"),
             overview: Overview::of(self),
             saved: self,
@@ -269,7 +280,7 @@ impl TargetRoot<'_> {
         }
         match self.lineage {
             None => reasons.push("the state that the plan was made from is not here".to_owned()),
-            Some(lineage) if lineage != header.lineage => {
+            Some(lineage) if lineage != plan.lineage() => {
                 reasons.push("the state has another lineage".to_owned())
             }
             Some(_) => {
@@ -306,7 +317,7 @@ fn check_format(bytes: &[u8]) -> Result<(), String> {
     Err(match serde_json::from_slice::<Head>(bytes) {
         Ok(Head { pravo: None, .. }) => "is a JSON document and no saved plan".to_owned(),
         Ok(Head {
-            format: FORMAT | GROUPS_FORMAT,
+            format: FORMAT | GROUPS_FORMAT | CARRYING_FORMAT,
             ..
         }) => return Ok(()),
         Ok(Head { format, .. }) => {

@@ -45,7 +45,8 @@ pub fn expected(plan: &Plan) -> BTreeMap<&Address, &Revision> {
 }
 
 /// Returns the records that have changed since the plan was made, in the order of the
-/// specification, then removed ones by address. `current` looks up a record in the state.
+/// specification, then removed ones by address. `current` looks up a record in the state, as
+/// it is after the writes that the plan carries.
 pub fn stale<'a>(
     plan: &Plan,
     current: impl Fn(&Address) -> Option<&'a Record>,
@@ -60,11 +61,17 @@ pub fn stale_with<'a, 'c>(
     current: impl Fn(&Address) -> Option<&'a Record>,
 ) -> Vec<StaleRecord> {
     let mut found = Vec::new();
-    let moved = changes.filter_map(|change| Some((&change.address, change.moved_from()?)));
-    let homes: HashMap<&Address, &Address> = moved.collect();
+    let (mut homes, mut refreshed) = (HashMap::new(), HashSet::new());
+    for change in changes {
+        homes.extend(change.moved_from().map(|home| (&change.address, home)));
+        refreshed.extend(change.is_mere_refresh().then_some(&change.address));
+    }
+
     let check = |address: &Address, expected: &Revision, read_only: bool| {
         let record = current(address);
         let fits = match record {
+            Some(record) if plan.carried.is_import(record) => true,
+            Some(record) if is_in_the_way(record, plan) => false,
             Some(record) => is_expected(record, expected, homes.get(address).copied()),
             None => expected.count == 0,
         };
@@ -75,7 +82,12 @@ pub fn stale_with<'a, 'c>(
             read_only,
         })
     };
-    found.extend(plan.expects.iter().filter_map(|(a, e)| check(a, e, false)));
+    // If a change depends on a mere refresh, that record is among the reads too.
+    let changed = plan
+        .expects
+        .iter()
+        .filter(|(it, _)| !refreshed.contains(it));
+    found.extend(changed.filter_map(|(a, e)| check(a, e, false)));
     found.extend(plan.reads.iter().filter_map(|(a, e)| check(a, e, true)));
     let indexes: HashMap<&Address, usize> = plan
         .order
@@ -99,6 +111,19 @@ fn is_expected(record: &Record, expected: &Revision, home: Option<&Address>) -> 
         (None, _) => true,
     };
     has_same_home && record.fits(expected)
+}
+
+/// Returns true if the plan moves a resource to the address of this record, which is another one.
+/// Resources that one apply has created have equal revisions, so those can't tell.
+fn is_in_the_way(record: &Record, plan: &Plan) -> bool {
+    plan.carried.moves.get(&record.addr).is_some_and(|from| {
+        let has_come = record
+            .extras
+            .moved_from
+            .last()
+            .or(record.moved_by_apply_from());
+        record.mode == Mode::Managed && has_come != Some(from)
+    })
 }
 
 /// Finds records that have come to depend on an object that these changes of a plan destroy.

@@ -38,8 +38,9 @@ pub struct Conventions {
     pub replaces_groups: bool,
     /// True if a plan leaves out a data source whose new answer nothing uses.
     pub hides_unused_answers: bool,
-    /// True if a move or an import counts as a change, although the plan itself records it.
-    pub counts_moves_and_imports: bool,
+    /// True if a plan leaves its refreshes, moves and imports to the apply, and writes nothing
+    /// itself. A move or an import then counts as a change.
+    pub carries_writes: bool,
     /// True if reasons mention a refresh age only where the root sets one.
     pub hides_default_age: bool,
     /// The language of the root, for the words of messages.
@@ -89,7 +90,7 @@ impl Conventions {
         age_covers_data_sources: true,
         replaces_groups: true,
         hides_unused_answers: false,
-        counts_moves_and_imports: false,
+        carries_writes: false,
         hides_default_age: false,
         syntax: Syntax::Cue,
     };
@@ -118,7 +119,7 @@ impl Conventions {
         age_covers_data_sources: false,
         replaces_groups: false,
         hides_unused_answers: true,
-        counts_moves_and_imports: true,
+        carries_writes: true,
         hides_default_age: true,
         syntax: Syntax::Terraform,
     };

@@ -32,6 +32,8 @@ struct Edit {
     in_doubt: BTreeSet<Address>,
     /// The nodes whose records it wrote or removed.
     done: BTreeSet<Address>,
+    /// True if it moves records for an apply, whose plan must not become stale by that.
+    is_for_apply: bool,
 }
 
 impl Locker {
@@ -139,10 +141,14 @@ impl Edit {
             ..LockOptions::default()
         };
         let held = locker.acquire_all(addrs, &purpose).await?;
+        Ok(Self::with_locks(locker, txn, held))
+    }
+
+    fn with_locks(locker: &Locker, txn: TransactionId, held: Vec<HeldLock>) -> Self {
         let left = held.iter().filter(|held| held.inherited().is_some());
         // Taking over a lock keeps its mark only where the create is in doubt.
         let in_doubt = held.iter().filter(|held| held.has_create_mark());
-        Ok(Self {
+        Self {
             in_doubt: in_doubt.map(|held| held.lock.addr.clone()).collect(),
             locker: locker.clone(),
             txn,
@@ -150,7 +156,8 @@ impl Edit {
             left: left.map(|held| held.lock.addr.clone()).collect(),
             held,
             done: BTreeSet::new(),
-        })
+            is_for_apply: false,
+        }
     }
 
     fn note(&mut self, addr: &Address, action: Action, before: u64, after: u64) {

@@ -54,6 +54,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+/// The directory of the locks.
+pub(crate) const LOCKS: &str = "locks/";
+
 /// The interval at which a running command renews its locks.
 pub const RENEW_EVERY: Duration = Duration::from_secs(120);
 

@@ -3,6 +3,7 @@
 
 use crate::{Error, ObjectStore, State, Versioned};
 use pravo_model::json::{Fields, Writer};
+use pravo_model::record::RevisionMatch;
 use pravo_model::{Address, Record, Revision, Time, TransactionId};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -189,7 +190,7 @@ impl State {
         let found = stored
             .as_ref()
             .map_or_else(Revision::none, |stored| stored.at());
-        if found != refused.expects {
+        if found.fit(&refused.expects) != RevisionMatch::Same {
             return Ok(PutBack::Moved { found });
         }
         match (&refused.record, &stored) {

@@ -113,6 +113,16 @@ impl State {
         })
     }
 
+    /// Makes an existing state writable, and leaves the backend as it is. Until
+    /// [`State::for_writing`] is called too, the backend does not even update its caches.
+    #[must_use]
+    pub fn for_writing_later(self) -> Self {
+        Self {
+            writable: self.meta.is_some(),
+            ..self
+        }
+    }
+
     /// Returns the same state, accessed through a layer over its backend.
     pub fn through(&self, objects: Arc<dyn ObjectStore>) -> Self {
         Self {

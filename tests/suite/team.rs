@@ -6,6 +6,7 @@ mod agent;
 mod approvals;
 mod backend_settings;
 mod bucket;
+mod carried;
 mod clouds;
 mod copies;
 mod cost;

@@ -405,7 +405,11 @@ fn calls_have_an_order_and_none_is_made_in_vain() {
         let has_meta = can[0] == "meta";
         for line in all.iter().filter(|line| line["call"] == "plan") {
             // Null of the type where the plugin has one, and nothing where not.
-            let expected = if has_meta { json!([0xc0]) } else { Value::Null };
+            let expected = if has_meta {
+                Value::Null
+            } else {
+                json!({"$absent": true})
+            };
             assert_eq!(line["meta"], expected);
         }
         let calls: Vec<&str> = all
@@ -472,7 +476,7 @@ fn a_plugin_that_allows_it_is_not_asked_for_its_schema_again() {
         estate.forget();
         estate.apply();
         assert_eq!(estate.asked("schema").len(), asked);
-        assert_eq!(estate.asked("plan")[0]["meta"], json!([0xc0]));
+        assert_eq!(estate.asked("plan")[0].get("meta"), Some(&Value::Null));
         estate.declare("");
         estate.forget();
         estate.apply();

@@ -179,9 +179,8 @@ impl Run<'_> {
             }
         }
 
-        // A confirmed move or import gets a revision and an entry in the log of this apply.
         let is_unchanged = old.is_some_and(|old| has_same_content(&record, old));
-        if is_unchanged && !self.work.subject.is_confirmed {
+        if is_unchanged && !self.work.subject.must_be_written {
             return self.publish(&object.data).await;
         }
 

@@ -15,8 +15,8 @@ pub(crate) struct ApplyTarget {
     pub(crate) planned_state: Arc<PlannedState>,
     /// The record, as it was found under the lock.
     pub(crate) record: Option<Box<Versioned<Record>>>,
-    /// True if this apply has made the move or the import of that record final.
-    pub(crate) is_confirmed: bool,
+    /// True if the record has moved, was imported, or has refreshed values that may not be stored.
+    pub(crate) must_be_written: bool,
 }
 
 impl ApplyTarget {

@@ -115,12 +115,10 @@ async fn keep(
     work: &PlanWork,
     record: Record,
 ) -> Result<Versioned<Record>, RunError> {
-    if !context
-        .unwritten
-        .may_write(&context.locker, &record.addr)
-        .await
+    let unwritten = &context.unwritten;
+    if record.extras.is_planned_import && !unwritten.may_write(&context.locker, &record.addr).await
     {
-        context.unwritten.add(&record.addr);
+        unwritten.add_import(&record);
         return Ok(Versioned {
             value: record,
             version: Version::new(""),

@@ -14,6 +14,7 @@ use pravo_plan::normal::canonical;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, PlannedState, ReadKind, Reason};
 use pravo_provider::object::normalise;
+use pravo_store::InheritLocks;
 use std::sync::Arc;
 
 pub(super) async fn look_up(
@@ -41,7 +42,7 @@ pub(super) async fn look_up(
         )
         .await?;
     context.progress.warn(&work.address, warnings);
-    clear_stale_lock(work, task).await?;
+    clear_stale_lock(context, work, task).await?;
 
     // Terraform's file may have null for an absent block, where an answer has an empty one.
     let block = &work.typed.schema.block;
@@ -114,9 +115,17 @@ async fn answer_of(
 }
 
 /// Removes the lock that a dead process left, if that lock was the reason for the read.
-async fn clear_stale_lock(work: &PlanWork, task: &PassInputs) -> Result<(), PluginError> {
-    if let Some(ReadCause::Forced(Reason::LockLeft(..))) = &task.read {
-        let cleared = work.transaction.send(ClearLock(work.address.clone(), None));
+async fn clear_stale_lock(
+    context: &NodeContext,
+    work: &PlanWork,
+    task: &PassInputs,
+) -> Result<(), PluginError> {
+    if let Some(ReadCause::Forced(Reason::LockLeft(..))) = &task.read
+        && context.unwritten.may_clear_lock(&work.address)
+    {
+        let cleared = work
+            .transaction
+            .send(ClearLock(work.address.clone(), InheritLocks::Any));
         if cleared.await.is_err() {
             return Err(PluginError::refused("the transaction ended"));
         }

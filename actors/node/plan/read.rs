@@ -6,6 +6,7 @@ use crate::node::context::NodeContext;
 use crate::plugin::PluginError;
 use pravo_model::{Action as Done, Data, Operation, Record, Spelling};
 use pravo_plan::Action;
+use pravo_plan::decide::differing;
 use pravo_plan::drift::{ReadBack, ReadResult, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
 use pravo_plan::reach::ReadCause;
@@ -167,6 +168,7 @@ impl PriorObject {
             found = ReadResult::Alike;
         }
         refreshed.found = Some(found);
+        refreshed.needs_change = found.is_drift() && !self.is_harmless(work, proposal);
         let read = ReadBack {
             found,
             object: &object.data,
@@ -214,6 +216,24 @@ impl PriorObject {
     ) -> bool {
         let is_in_terraform = |index| context.graph.dependents_see(index) == NodeView::Object;
         work.index.is_some_and(is_in_terraform) && !recorded.means(&self.object.data)
+    }
+
+    /// Returns true if the object differs from its record in a way that no apply has to repair.
+    fn is_harmless(&self, work: &PlanWork, proposal: Option<&ProviderPlan>) -> bool {
+        let Some((recorded, ReadResult::Differs)) = &self.read else {
+            return false;
+        };
+
+        let block = &work.typed.schema.block;
+        let is_computed = |name: &String| {
+            block
+                .attribute(name)
+                .is_some_and(|it| it.is_only_computed())
+        };
+        proposal.is_some_and(|it| it.action == Action::NoOp)
+            || differing(recorded, &self.object.data)
+                .iter()
+                .all(is_computed)
     }
 
     /// Warns of a resource that is not found under a changed provider configuration.

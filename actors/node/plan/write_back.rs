@@ -1,28 +1,28 @@
-//! Writes what a plan read to the state, once the node has released its permit.
+//! Decides what becomes of a refresh: the plan writes it, carries it to the apply, or drops it.
 
 use super::{PlanGoal, PlanWork, PlannedNode, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
 use pravo_model::{Action as Done, Record, TouchedNode};
-use pravo_plan::Age;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
-use pravo_store::Versioned;
+use pravo_plan::{Age, Reason};
+use pravo_store::{InheritLocks, Version, Versioned};
 use std::sync::Arc;
 
 impl Refreshed {
-    /// Notes the record that a read gives. The plan goes on with it even if it can't be written; if
-    /// the read changed its revision, the apply then finds the plan stale.
+    /// Notes the record that a read gives. The plan goes on with it even if it is not written.
     pub(super) fn update_record(&mut self, read: &Versioned<Record>, next: Record, done: Done) {
-        let version = read.version.clone();
-        self.kept = Some(Arc::new(Versioned {
-            value: next,
-            version,
-        }));
+        self.go_on_with(next, read.version.clone());
         self.unwritten = Some(done);
     }
 
-    /// Writes the record that [`Self::update_record`] noted, if there is one.
+    fn go_on_with(&mut self, value: Record, version: Version) {
+        self.kept = Some(Arc::new(Versioned { value, version }));
+    }
+
+    /// Writes or carries the record that [`Self::update_record`] noted, if there is one.
     pub(super) async fn write_back(
         &mut self,
         context: &NodeContext,
@@ -30,34 +30,103 @@ impl Refreshed {
         planned: Option<&PlannedNode>,
     ) -> Result<(), RunError> {
         let (Some(done), Some(read), Some(next)) =
-            (self.unwritten.take(), &work.record, &self.kept)
+            (self.unwritten.take(), &work.record, self.kept.clone())
         else {
             return Ok(());
         };
-        if !is_time_needed(context, work, planned) && differs_only_in_time(read, next) {
+        let is_unchanged = differs_only_in_time(read, &next);
+        if is_unchanged && !is_time_needed(context, work, planned) {
             return Ok(());
         }
+        if !context.unwritten.carries() {
+            return self
+                .record(context, work, read, &next, done)
+                .await
+                .map(drop);
+        }
+
+        // A new revision makes saved plans stale, so only drift that needs a change gets one.
+        let same_revision = Record {
+            revision: read.revision,
+            generation: read.generation.clone(),
+            txn: read.txn.clone(),
+            ..next.value.clone()
+        };
+        if context.records_refresh && self.holds_for_every_checkout(context, work, read) {
+            let next = if self.needs_change {
+                &next.value
+            } else {
+                &same_revision
+            };
+            if self.record(context, work, read, next, done).await? {
+                return Ok(());
+            }
+        }
+
+        // The write of the apply also removes the lock that a stopped one has left.
+        let cause = work.aim.read_cause();
+        if !is_unchanged || matches!(cause, Some(ReadCause::Forced(Reason::LockLeft(_)))) {
+            context.unwritten.add_refresh(read, same_revision.clone());
+        } else if matches!(*work.age, Age::Every(..))
+            && self.holds_for_every_checkout(context, work, read)
+        {
+            note_time(context, work, read, &same_revision).await;
+        }
+        self.go_on_with(same_revision, read.version.clone());
+        Ok(())
+    }
+
+    /// Returns false if the result may be due to an edit that is not applied. For example, a record
+    /// in the schema of a newer provider would stop every checkout that has the older one.
+    fn holds_for_every_checkout(
+        &self,
+        context: &NodeContext,
+        work: &PlanWork,
+        read: &Record,
+    ) -> bool {
+        let has_same_version = read.is_from_tfstate()
+            || read.origin.provider_version == context.graph.version(&work.source);
+
+        // An `ignore_changes` that only this checkout has would hide drift from all others.
+        let is_edited = matches!(&work.aim, PlanGoal::Declared(task) if !task.causes.is_empty());
+        let may_hide_drift = is_edited && self.found == Some(ReadResult::Ignored);
+
+        has_same_version
+            && read.schema_version == work.typed.schema.version
+            && !work.has_other_provider_config()
+            && !may_hide_drift
+    }
+
+    /// Writes a refreshed record and logs that. Returns false if it is not written.
+    async fn record(
+        &mut self,
+        context: &NodeContext,
+        work: &PlanWork,
+        read: &Versioned<Record>,
+        next: &Record,
+        done: Done,
+    ) -> Result<bool, RunError> {
         let Some(stored) = context.unwritten.for_state(next) else {
             if next.revision != read.revision {
                 context.unwritten.add(&work.address);
             }
-            return Ok(());
+            return Ok(false);
         };
-        let message = WriteBack {
-            read: Versioned::clone(read),
-            touched: Some(TouchedNode::new(
-                stored.addr.clone(),
-                done,
-                read.revision,
-                next.revision,
-            )),
+
+        let touched = TouchedNode::new(stored.addr.clone(), done, read.revision, next.revision);
+        let written = work.transaction.send(WriteBack {
+            read: read.clone(),
             next: stored,
-        };
-        let written = work.transaction.send(message).await;
-        match written.map_err(|_| RunError::failed("the transaction ended"))? {
+            touched: Some(touched),
+            inherit: InheritLocks::Any,
+        });
+        match written
+            .await
+            .map_err(|_| RunError::failed("the transaction ended"))?
+        {
             Ok(WriteBackOutcome::Written(kept)) => {
-                let (value, version) = (next.value.clone(), kept.version);
-                self.kept = Some(Arc::new(Versioned { value, version }));
+                self.go_on_with(next.clone(), kept.version);
+                return Ok(true);
             }
             Ok(WriteBackOutcome::Held) => {}
             Ok(WriteBackOutcome::Moved) => self.warnings.push(format!(
@@ -67,7 +136,31 @@ impl Refreshed {
             )),
             Err(error) => self.unrecorded = Some(error.to_string()),
         }
-        Ok(())
+        Ok(false)
+    }
+}
+
+/// Stores the time at which a record was found unchanged. After a failure the next plan just reads
+/// it again, as every plan with read-only credentials does.
+async fn note_time(
+    context: &NodeContext,
+    work: &PlanWork,
+    read: &Versioned<Record>,
+    next: &Record,
+) {
+    let Some(next) = context.unwritten.for_state(next) else {
+        return;
+    };
+
+    let written = work.transaction.send(WriteBack {
+        read: read.clone(),
+        next,
+        touched: None,
+        inherit: InheritLocks::Only([].into()),
+    });
+    if let Ok(Err(error)) = written.await {
+        tracing::debug!(%error, "the time of a refresh is not stored");
+        context.unwritten.stop_writing();
     }
 }
 

@@ -1,4 +1,4 @@
-//! Makes the moves and imports of a plan final, before its apply calls any provider.
+//! Makes the moves and imports that a plan has written final, before its apply calls any provider.
 //!
 //! Until then the next plan may undo them. That must not happen after an apply which failed before
 //! it reached them, because the next commit may have dropped their blocks.
@@ -25,7 +25,7 @@ impl ApplyRun<'_> {
             if let Some(stored) = subject.record.as_deref_mut()
                 && (!stored.extras.moved_from.is_empty() || stored.extras.is_planned_import)
             {
-                subject.is_confirmed = true;
+                subject.must_be_written = true;
                 provisional.push(stored);
             }
         }

@@ -13,7 +13,7 @@ use pravo_model::{Address, Event, Mode};
 use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};
-use pravo_store::RunningApply;
+use pravo_store::{RunningApply, moves};
 use std::collections::BTreeSet;
 
 /// Returns the part of a plan that can be applied beside the `awaited` applies, if there is one.
@@ -40,7 +40,9 @@ pub(super) async fn part(
         scopes.push(scope);
     }
 
-    let records = RecordIndex::new(&context.graph, context.locker.state().records().await?);
+    let mut records = context.locker.state().records().await?;
+    moves::as_planned(&mut records, &plan.carried);
+    let records = RecordIndex::new(&context.graph, records);
     let outdated = stale(plan, |address| Some(&records.get(address)?.value));
 
     let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| &it.nodes));

@@ -2,32 +2,19 @@
 //! now.
 
 use super::ApplyRun;
-use super::mark_for_refresh::loses_object;
 use crate::node::apply::ApplyTarget;
 use crate::planner::gate::DestroyGate;
 use crate::record_index::RecordIndex;
 use pravo_model::{Address, Mode, Record};
 use pravo_plan::Change;
 use pravo_plan::stale::new_dependents;
-use pravo_store::{Error, Records};
+use pravo_store::Records;
 use std::collections::{BTreeMap, HashSet};
 
 impl ApplyRun<'_> {
     pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         subjects.map(|subject: &ApplyTarget| &*subject.change)
-    }
-
-    /// Lists the records that the plan does not name, if any object is destroyed or gone: one of
-    /// them may use or hold it. A listing may lag behind, so the others are left out.
-    pub(super) async fn other_records(&self) -> Result<Option<Records>, Error> {
-        if !self.changes().any(loses_object) {
-            return Ok(None);
-        }
-        let mut records = self.context.locker.state().records().await?;
-        let (expects, reads) = (&self.plan.expects, &self.plan.reads);
-        records.retain(|address, _| !expects.contains_key(address) && !reads.contains_key(address));
-        Ok(Some(records))
     }
 
     /// Returns a line for each object that must not be destroyed any more. `records` are all of

@@ -51,7 +51,7 @@ impl ApplyRun<'_> {
     /// Takes all locks or none, and starts their actors.
     pub(super) async fn acquire_locks(&mut self, lock_timeout: Duration) -> Result<(), RunError> {
         let context = self.context;
-        let mut addresses = BTreeSet::from_iter(self.jobs.iter().map(|job| job.address.clone()));
+        let mut addresses = self.locked_nodes();
         addresses.extend(self.stand_in());
         let purpose = LockOptions {
             txn: Some(self.txn.clone()),
@@ -86,6 +86,11 @@ impl ApplyRun<'_> {
         Ok(())
     }
 
+    fn locked_nodes(&self) -> BTreeSet<Address> {
+        let changed = self.jobs.iter().map(|job| &job.address);
+        changed.chain(&self.writes.other_locks).cloned().collect()
+    }
+
     /// Returns the address that an apply of only outputs and policies locks, so that a newer job
     /// sees it. No other apply needs that lock.
     fn stand_in(&self) -> Option<Address> {
@@ -100,7 +105,7 @@ impl ApplyRun<'_> {
         let lookups = subjects.filter(|it| it.change.mode == Mode::Data);
 
         ApplyScope {
-            holds: self.jobs.iter().map(|job| job.address.clone()).collect(),
+            holds: self.locked_nodes().into_iter().collect(),
             lookups: lookups.map(|it| it.change.address.clone()).collect(),
             uses: self.intent.uses.clone(),
             destroys: self.intent.destroys.clone(),
@@ -150,6 +155,7 @@ impl ApplyRun<'_> {
                 result = result.and(released.map_err(RunError::from));
             }
         }
+        result = result.and(self.release_locks_of_moves().await);
         if let Some(address) = self.stand_in() {
             let held = self.locks[&address].send(HandOver).await;
             let held = held.map_err(|_| actor_ended("the lock of the outputs"))?;
@@ -157,5 +163,25 @@ impl ApplyRun<'_> {
         }
         self.context.locker.remove_inherited_journals().await;
         result
+    }
+
+    /// Releases the locks that only the moves needed. At an old address, a reservation or the lock
+    /// of a stopped apply ends with the move, unless it is the only trace of a create.
+    async fn release_locks_of_moves(&self) -> Result<(), RunError> {
+        let sources = BTreeSet::from_iter(self.writes.moves.values().filter(|_| self.has_moved));
+        let (mut vacated, mut others) = (Vec::new(), Vec::new());
+        for address in &self.writes.other_locks {
+            let held = self.locks[address].send(HandOver).await;
+            let held = held.map_err(|_| actor_ended("the lock of a move"))?;
+            if sources.contains(address) && !held.has_create_mark() {
+                vacated.push(held);
+            } else {
+                others.push(held);
+            }
+        }
+
+        let locker = &self.context.locker;
+        let released = locker.release_all(vacated, ReleaseMode::Done).await;
+        Ok(released.and(locker.release_all(others, ReleaseMode::Nothing).await)?)
     }
 }

@@ -15,7 +15,7 @@ use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Diagnostic, Event, Mode, Name, Record};
 use pravo_plan::decide::same;
 use pravo_plan::{Change, some_of, uses};
-use pravo_store::{Records, Versioned};
+use pravo_store::{InheritLocks, Records, Versioned};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
@@ -255,6 +255,7 @@ impl ApplyRun<'_> {
             read: read.clone(),
             next,
             touched: None,
+            inherit: InheritLocks::Any,
         });
         match written
             .await

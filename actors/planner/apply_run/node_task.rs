@@ -51,7 +51,7 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
             .remove(&change.address)
             .unwrap_or_default();
         let subject = ApplyTarget {
-            is_confirmed: false,
+            must_be_written: false,
             planned_state: Arc::from(planned_state),
             change: Arc::new(change),
             record: None,

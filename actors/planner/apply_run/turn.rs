@@ -16,7 +16,7 @@ use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{Address, NewestJobMark, Time};
 use pravo_plan::Plan;
-use pravo_store::{LockListing, Locker, RunningApply};
+use pravo_store::{LockListing, Locker, RunningApply, moves};
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
@@ -258,7 +258,7 @@ async fn has_missed(
     }
 
     let state = locker.state();
-    let (records, outputs, policies) =
+    let (mut records, outputs, policies) =
         tokio::try_join!(state.records(), state.outputs(), state.policies())?;
 
     // A policy that seems removed may be in a part of the specification that is not decided yet.
@@ -268,7 +268,13 @@ async fn has_missed(
     };
     let policy_changes = PolicyChange::between(&policies, rules);
 
+    moves::as_planned(&mut records, &plan.carried);
     let records = records.values().map(|stored| &stored.value);
-    let digest = others::digest(&plan.expects, records, outputs.as_ref());
+    let digest = others::digest(
+        &plan.changes,
+        records,
+        outputs.as_ref(),
+        plan.take_over.is_some(),
+    );
     Ok(plan.seen.digest != Some(digest) || policy_changes.iter().any(is_unplanned))
 }

@@ -15,12 +15,14 @@ pub(in crate::planner) async fn stopped_creates(
     context: &RunContext,
     findings: &mut PlanResults,
 ) -> Vec<Lock> {
+    let moved = context.nodes.unwritten.new_addresses();
     let mut finished = Vec::new();
     for lock in &findings.locks {
         if context.locker.stopped_apply_of(lock).is_none() {
             continue;
         }
-        let record = findings.records.get(&lock.addr).map(|stored| &stored.value);
+        let address = moved.get(&lock.addr).unwrap_or(&lock.addr);
+        let record = findings.records.get(address).map(|stored| &stored.value);
         let is_marked = context.locker.is_create_in_doubt(lock, record).await;
         // A read of this plan removes the lock if the record showed the create until then.
         let is_removed = async || matches!(context.locker.state().lock(&lock.addr).await, Ok(None));

@@ -1,9 +1,11 @@
 //! Lists the revisions that a plan depends on.
 
+use super::Entries;
 use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::findings::PlanResults;
-use pravo_model::{Address, Revision};
+use pravo_model::record::CarriedWrites;
+use pravo_model::{Address, Mode, Revision};
 use std::collections::BTreeMap;
 
 pub(in crate::planner) struct Expected {
@@ -11,42 +13,77 @@ pub(in crate::planner) struct Expected {
     pub(in crate::planner) expects: BTreeMap<Address, Revision>,
     /// The records that the changes read, directly or not.
     pub(super) reads: BTreeMap<Address, Revision>,
+    /// The digests of the objects among those, where their revisions do not cover them.
+    pub(super) input_digests: BTreeMap<Address, String>,
     /// The declared nodes that the plan lists, in the order of the specification.
     pub(super) order: Vec<Address>,
 }
 
-/// Makes the lists. The findings must still have their entries.
 pub(super) fn list(
     resources: &ResourceGraph,
     findings: &PlanResults,
     options: &Options,
+    entries: &Entries,
+    carried: &CarriedWrites,
 ) -> Expected {
     let graph = &resources.graph;
-    let staying: Vec<usize> = findings.entries.indexes().collect();
-    let revision = |(index, address): (Option<usize>, &Address)| {
+    let revision = |index: Option<usize>, address: &Address| {
         let record = findings.records.of(index, address);
-        let at = record.map_or_else(Revision::none, |kept| kept.at());
-        (address.clone(), at)
+        let stored = record.filter(|_| !carried.imports.contains_key(address));
+        (
+            address.clone(),
+            stored.map_or_else(Revision::none, |it| it.at()),
+        )
     };
-    let declared = |index: usize| (Some(index), graph.address(index));
-    let gone = findings.gone.keys();
-    let gone = gone.map(|address| (graph.index(address), address));
-    let changed = staying.iter().copied().map(declared).chain(gone);
-    let indexes = || changed.clone().filter_map(|(index, _)| index);
-    // A resource that has left a container is deleted because of the nodes that decide it.
-    let left = findings.gone.keys();
-    let deciders = left.flat_map(|address| findings.deciders.around(address.as_str()).flatten());
-    let deciders = deciders.filter_map(|node| graph.index(node));
-    let mut named = graph.read(staying.iter().copied().chain(deciders));
-    indexes().for_each(|index| named[index] = false);
-    let read = (0..named.len()).filter(|index| named[*index]);
-    let reads = read.map(declared).map(revision).collect();
-    indexes().for_each(|index| named[index] = true);
-    let is_listed = |index: &usize| !options.destroys() && (options.lists_all() || named[*index]);
-    let listed = (0..named.len()).filter(is_listed);
+
+    let mut is_named = read_nodes(resources, findings, entries);
+    let read = Vec::from_iter((0..is_named.len()).filter(|index| is_named[*index]));
+    for index in entries.indexes.iter().flatten() {
+        is_named[*index] = true;
+    }
+    let is_listed =
+        |index: &usize| !options.destroys() && (options.lists_all() || is_named[*index]);
+    let listed = (0..is_named.len()).filter(is_listed);
+
+    let mut input_digests = BTreeMap::new();
+    if options.save && resources.conventions.carries_writes {
+        let records = read.iter().filter_map(|index| findings.records.at(*index));
+        let objects = records.filter(|it| it.mode == Mode::Managed);
+        input_digests.extend(objects.map(|it| (it.addr.clone(), it.object_digest())));
+    }
+
+    let expects = entries
+        .indexed()
+        .map(|(index, it)| revision(index, &it.address));
+    let reads = read
+        .iter()
+        .map(|it| revision(Some(*it), graph.address(*it)));
     Expected {
-        expects: changed.map(revision).collect(),
-        reads,
+        expects: expects.collect(),
+        reads: reads.collect(),
+        input_digests,
         order: listed.map(|index| graph.address(index).clone()).collect(),
     }
+}
+
+/// Returns, for each node, true if a change depends on it and the apply does not lock it.
+fn read_nodes(resources: &ResourceGraph, findings: &PlanResults, entries: &Entries) -> Vec<bool> {
+    let changes = || entries.indexed().filter(|(_, it)| !it.is_mere_refresh());
+
+    let mut readers = Vec::new();
+    for (index, change) in changes() {
+        if change.removed {
+            // A resource that has left a container is deleted because of the nodes that decide it.
+            let deciders = findings.deciders.around(change.address.as_str()).flatten();
+            readers.extend(deciders.filter_map(|node| resources.index(node)));
+        } else {
+            readers.extend(index);
+        }
+    }
+
+    let mut is_read = resources.graph.read(readers);
+    for index in changes().filter_map(|(index, _)| index) {
+        is_read[index] = false;
+    }
+    is_read
 }

@@ -48,7 +48,7 @@ pub(super) fn count(
         summary.read -= usize::from(change.extras.hidden);
         summary.moved += usize::from(change.moved_from().is_some());
     }
-    if graph.conventions.counts_moves_and_imports {
+    if graph.conventions.carries_writes {
         summary.to_import = changes.iter().filter_map(Change::planned_import).count();
         summary.to_move = summary.moved;
     }

@@ -68,7 +68,7 @@ impl PlanRun<'_> {
             .meta()
             .and_then(|meta| meta.terraform.as_ref());
         ObservedJobs {
-            imported_tfstate: link.map(|link| link.tfstate.clone().unwrap_or_default().sha256),
+            imported_tfstate: link.map(|link| link.imported_digest().to_owned()),
             ..ObservedJobs::default()
         }
     }
@@ -99,9 +99,10 @@ impl PlanRun<'_> {
         let digest = (is_whole && (self.options.save || may_compare && !is_settled)).then(|| {
             let records = self.findings.records.sorted().map(|stored| &stored.value);
             others::digest(
-                &work.expected.expects,
+                &work.changes,
                 records,
                 self.findings.outputs.as_ref(),
+                self.options.take_over.is_some(),
             )
         });
 

@@ -40,6 +40,10 @@ pub(in crate::planner) async fn import(
             return Err(error);
         }
     };
+    let carried = context.nodes.unwritten.take_carried();
+    let undone = context.locker.undo_unconfirmed(&carried).await;
+    undone.map_err(|refusal| RunError::rejected("import", &refusal, &context.graph.spelling))?;
+
     let imported = run.import(index, asked).await;
     let (status, summary, errors) = match &imported {
         Ok(_) => (Status::Applied, "1 imported", Vec::new()),

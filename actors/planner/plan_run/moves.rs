@@ -8,6 +8,7 @@ use crate::plugin::PluginError;
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use crate::transaction;
+use crate::writes::WritePolicy;
 use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Diagnostic, Mode, Record, Spelling, Term};
 use pravo_plan::Reason;
@@ -80,19 +81,21 @@ impl PlanRun<'_> {
         let older = self.awaited_applies();
         let is_whole =
             matches!(self.options.selection, Selection::All) && self.options.branch.is_none();
-        let unwritten = &self.context.nodes.unwritten;
-        if is_whole && !older.is_empty() || !unwritten.may_write(&self.context.locker, first).await
+        if let Some(older) = older
+            .first()
+            .filter(|_| !is_whole && self.options.writes == WritePolicy::All)
         {
+            return Err(others::refusal(older, &self.context.graph.spelling));
+        }
+
+        let unwritten = &self.context.nodes.unwritten;
+        if !older.is_empty() || !unwritten.may_write(&self.context.locker, first).await {
             let moves =
                 MoveBatch::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
             let records = self.findings.records.all();
             let records = self.context.nodes.unwritten.move_records(&moves, records);
             self.findings.records = RecordIndex::new(&self.context.graph, records);
             return Ok(());
-        }
-
-        if let Some(older) = older.first() {
-            return Err(others::refusal(older, &self.context.graph.spelling));
         }
 
         let lock_timeout = self.options.lock_timeout;

@@ -1,7 +1,7 @@
 //! Undoes the moves and imports that no apply has confirmed.
 //!
-//! A plan writes its moves and imports, but may never be applied. So every plan first undoes them,
-//! unless its own specification asks for the same.
+//! A plan in CUE writes its moves and imports, as earlier releases did in Terraform folders, but it
+//! may never be applied. So every plan first undoes them, unless its own text asks for the same.
 
 use super::PlanRun;
 use super::moves::Move;
@@ -119,7 +119,7 @@ impl PlanRun<'_> {
                 let undone = self.transaction.send(UndoImport(record.clone())).await;
                 undone.map_err(|_| RunError::failed("the transaction ended"))??;
             } else {
-                self.context.nodes.unwritten.add(&record.addr);
+                self.context.nodes.unwritten.undo_import(&record.addr);
             }
             let syntax = self.context.graph.conventions.syntax;
             let text = format!(

@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use pravo_engine::{Address, PlanOptions, Project, Refresh, Selection, parse_duration};
 use pravo_render::markdown::MIN_BYTES;
 use std::path::PathBuf;
+use std::str::FromStr;
 use std::time::Duration;
 
 /// The flags of `apply` that mean nothing for a saved plan.
@@ -27,8 +28,8 @@ const OUTPUT: &str = "Output";
 #[derive(Debug, Args)]
 pub(crate) struct PlanningFlags {
     /// What to refresh: all, false, expired (past their refresh age), or age (as -minimal-refresh)
-    #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
-    pub(crate) refresh: Option<Refresh>,
+    #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "on")]
+    pub(crate) refresh: Option<RefreshFlag>,
     /// Read only what the changes need; the same as -refresh=age
     #[arg(long, conflicts_with = "refresh")]
     minimal_refresh: bool,
@@ -36,6 +37,25 @@ pub(crate) struct PlanningFlags {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     #[arg(default_value = "0s", hide_default_value = true)]
     pub(crate) lock_timeout: Duration,
+}
+
+/// The value of `-refresh`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RefreshFlag {
+    /// Terraform's switch. Atlantis passes it to every plan, so it does not ask for a write.
+    On,
+    Named(Refresh),
+}
+
+impl FromStr for RefreshFlag {
+    type Err = <Refresh as FromStr>::Err;
+
+    fn from_str(word: &str) -> Result<Self, Self::Err> {
+        match word {
+            "on" => Ok(Self::On),
+            _ => word.parse().map(Self::Named),
+        }
+    }
 }
 
 /// The flags that select what is planned.
@@ -333,8 +353,11 @@ pub(crate) struct ApplyFlags {
 impl PlanningFlags {
     /// Returns the mode that a flag asks for.
     pub(crate) fn asked_refresh(&self) -> Option<Refresh> {
-        self.refresh
-            .or(self.minimal_refresh.then_some(Refresh::Age))
+        match self.refresh {
+            Some(RefreshFlag::On) => Some(Refresh::All),
+            Some(RefreshFlag::Named(mode)) => Some(mode),
+            None => self.minimal_refresh.then_some(Refresh::Age),
+        }
     }
 
     /// Returns the options of the engine.
@@ -344,6 +367,10 @@ impl PlanningFlags {
         options.refresh = self
             .asked_refresh()
             .unwrap_or_else(|| project.default_refresh());
+        options.records_refresh = Some(matches!(
+            self.refresh,
+            Some(RefreshFlag::Named(Refresh::All | Refresh::Expired))
+        ));
         options.lock_timeout = self.lock_timeout;
         options
     }

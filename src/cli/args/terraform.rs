@@ -193,7 +193,7 @@ impl Translator<'_> {
             ("refresh" | "minimal-refresh", _) if self.has_saved_plan => None,
             // Clients write out this default, which must not overrule the settings of the folder.
             ("refresh", true) if self.compat_mode == CompatMode::OpenTofu => None,
-            ("refresh", true) => Some("--refresh=all".to_owned()),
+            ("refresh", true) => Some("--refresh=on".to_owned()),
             ("refresh", false) => Some("--refresh=false".to_owned()),
             ("list" | "write", false) => Some(format!("--no-{name}")),
             ("concise", true) => Some("--quiet".to_owned()),
@@ -252,7 +252,7 @@ fn own_flag(flag: &str, value: Option<&str>) -> String {
         (name @ ("only" | "except" | "replace"), Some(text)) => {
             format!("--{name}={}", own_spellings(text))
         }
-        ("refresh", Some("true")) => "--refresh=all".to_owned(),
+        ("refresh", Some("true")) => "--refresh=on".to_owned(),
         (_, Some(text)) => format!("{flag}={text}"),
         (_, None) => flag.to_owned(),
     }

@@ -125,8 +125,8 @@ pub(super) fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOpt
         .options(&context.project, &arguments.planning);
     options.policies = arguments.policy.clone();
 
-    // A plan that is kept needs a state that lasts, so it has to write whatever `-lock` says.
-    let is_kept = arguments.out.is_some() || arguments.store || arguments.reserve.is_some();
+    // A stored plan and a reservation have to be written, whatever `-lock` says.
+    let is_kept = arguments.store || arguments.reserve.is_some();
     options.read_only = arguments.read_only || context.global.folder.takes_no_lock && !is_kept;
     options.include_skipped = arguments.include_skipped;
 

@@ -92,6 +92,7 @@ fn import(
         selection: Selection::Only(targets.iter().cloned().collect()),
         writes: WritePolicy::Nothing,
         must_last: false,
+        will_write: false,
         lock_timeout: given.lock_timeout,
         generator: Some(ConfigGenerator {
             targets: targets.clone(),

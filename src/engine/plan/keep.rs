@@ -50,6 +50,14 @@ impl Planned {
             return Err(Error::failed("the plan was not made to be saved"));
         }
 
+        // A stored plan and a reservation need a place in the state.
+        let needs_state = options.store || options.reserve.is_some();
+        if needs_state && self.run.is_temporary && purpose.can_be_applied() {
+            self.check()?;
+            self.take_over_and_plan_again(Purpose::Store)?;
+            self.pause();
+        }
+
         let needs_approval = self.check()? > 0;
         let file = options
             .file
@@ -126,7 +134,13 @@ impl Planned {
         draft: Option<&PlanDraft>,
     ) -> Result<(), Error> {
         if let Some(file) = file {
-            file.write(store.state(), &self.document.saved)?;
+            // The file is sealed like the stored state, even if that has no records yet.
+            let state = if self.run.is_temporary {
+                &self.context.storage.open(&self.run.location)?
+            } else {
+                store.state()
+            };
+            file.write(state, &self.document.saved)?;
 
             self.document.file = Some(file.to_string());
             self.context.emit(&Event::PlanSaved {

@@ -18,6 +18,11 @@ pub struct PlanOptions {
     pub destroy: bool,
     /// Selects the records that are read from their providers, as `-refresh` does.
     pub refresh: Refresh,
+    /// Says if a plan of a Terraform folder records what it has refreshed, or leaves that to its
+    /// apply. With `None` it does so if `refresh` asks for more than [`Project::default_refresh`].
+    ///
+    /// [`Project::default_refresh`]: crate::Project::default_refresh
+    pub records_refresh: Option<bool>,
     /// If true, reads every record and brings the outputs up to date, but changes no object, as
     /// `-refresh-only` does.
     pub refresh_only: bool,
@@ -72,6 +77,7 @@ impl Default for PlanOptions {
         Self {
             destroy: false,
             refresh: Refresh::default(),
+            records_refresh: None,
             refresh_only: false,
             full: false,
             replace: Vec::new(),
@@ -151,8 +157,18 @@ impl PlanOptions {
         }
     }
 
-    /// Returns the options of the actors. `wants_seal` is true if the root asks for a sealed state.
-    pub(crate) fn for_session(&self, lock_timeout: Duration, wants_seal: bool) -> Options {
+    /// Returns true if the refresh is the purpose of the command.
+    fn records_refresh(&self, context: &Context) -> bool {
+        let asks_for_more = || match self.refresh {
+            Refresh::All => true,
+            Refresh::Expired => context.kind.default_refresh(context) != Refresh::Expired,
+            Refresh::Age | Refresh::Nothing => false,
+        };
+        self.refresh_only || self.records_refresh.unwrap_or_else(asks_for_more)
+    }
+
+    /// Returns the options of the actors.
+    pub(crate) fn for_session(&self, context: &Context, lock_timeout: Duration) -> Options {
         let purpose = self.allowed_purpose();
         let writes = if self.read_only {
             WritePolicy::Nothing
@@ -163,7 +179,7 @@ impl PlanOptions {
         };
         let must_last = match purpose {
             Purpose::Show => false,
-            Purpose::Confirm => wants_seal,
+            Purpose::Confirm => context.storage.wants_seal(),
             _ => true,
         };
 
@@ -187,6 +203,8 @@ impl PlanOptions {
             apply_follows: matches!(purpose, Purpose::Apply | Purpose::Confirm),
             writes,
             must_last,
+            will_write: matches!(purpose, Purpose::Store | Purpose::Apply),
+            records_refresh: self.records_refresh(context),
             lock_timeout,
             ..Options::default()
         }

@@ -5,19 +5,23 @@ use super::start::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, MergeBase};
-use pravo_actors::applied_records;
 use pravo_actors::branch::{Branch, BranchWrites, CommitConfig};
+use pravo_actors::{CommitRelation, applied_records};
 use pravo_model::policy::Policies;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
-use pravo_model::{Diagnostic, Mode, Outputs, TransactionId};
+use pravo_model::{Address, Diagnostic, Mode, Outputs, TransactionId};
 use pravo_spec::CachedConfig;
-use pravo_store::State;
+use pravo_store::{Records, State};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The time by which the clock of a commit's author may be ahead of those that write the log.
 const CLOCK_SKEW: Duration = Duration::from_secs(2 * 3600);
+
+/// The number of transactions in which the removal of a record is looked for.
+const RECENT_TRANSACTIONS: usize = 100;
 
 /// Returns the edits that the checkout has made since it left the branch `reference`.
 /// The specification is left as it is for the plan.
@@ -85,7 +89,62 @@ pub(super) fn compare(start: &PendingRun<'_>, reference: &str) -> Result<Branch,
     let written = written_by_branch(context, state, &base, |outputs, policies| {
         own.has_unexplained_differences(&was, records, outputs, policies)
     })?;
-    Ok(Branch::between(was, &own, records, &base.origin, written)?)
+    Ok(Branch::between(
+        was,
+        &own,
+        records,
+        &base.origin,
+        written,
+        |nodes| {
+            written_by_ancestors(context, state, &base, records, nodes)
+                .map_err(Error::into_run_error)
+        },
+    )?)
+}
+
+/// Returns the nodes whose records were last written by the base, by an ancestor of it, or never.
+fn written_by_ancestors(
+    context: &Context,
+    state: &State,
+    base: &MergeBase,
+    records: &Records,
+    mut nodes: Vec<&Address>,
+) -> Result<BTreeSet<Address>, Error> {
+    let mut log = Vec::new();
+    if nodes.iter().any(|it| !records.contains_key(*it)) {
+        log =
+            context.wait(async { state.transactions(RECENT_TRANSACTIONS).await?.into_whole() })?;
+    }
+
+    // The commit of each last write, if it had one. Only the log knows who has removed a record.
+    let mut writers = BTreeMap::new();
+    for transaction in log.iter().rev() {
+        let commit = transaction
+            .holder
+            .commit
+            .as_ref()
+            .map(|it| it.hash.as_str());
+        writers.extend(transaction.changes.iter().map(|it| (&it.addr, commit)));
+    }
+    let recorded = nodes.iter().filter_map(|it| records.get(*it));
+    writers.extend(recorded.map(|it| (&it.addr, it.extras.commit.as_deref())));
+
+    let commits = BTreeSet::from_iter(nodes.iter().filter_map(|it| *writers.get(it)?));
+    let commits = Vec::from_iter(commits.into_iter().filter(|it| *it != base.commit));
+    let mut ancestors = BTreeSet::from([base.commit.as_str()]);
+    if !commits.is_empty() {
+        let related = commits
+            .iter()
+            .zip(context.ancestry().relations(&base.commit, &commits));
+        ancestors
+            .extend(related.filter_map(|(it, is)| (is == CommitRelation::Older).then_some(it)));
+    }
+
+    nodes.retain(|node| match writers.get(node) {
+        Some(commit) => commit.is_some_and(|it| ancestors.contains(it)),
+        None => true,
+    });
+    Ok(nodes.into_iter().cloned().collect())
 }
 
 fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<MergeBase, String> {

@@ -61,6 +61,7 @@ impl Checkout {
     pub(crate) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
         let records = &mut records.clone();
         moves::as_expected(records, &expected(plan));
+        moves::as_planned(records, &plan.carried);
 
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
         let all = records.values().map(|stored| &stored.value);
@@ -87,6 +88,7 @@ pub(super) fn check_saved(
     let specification = &start.specification;
     let records = &mut start.loaded.records;
     let has_moved_records = moves::as_expected(records, &expected(&plan));
+    moves::as_planned(records, &plan.carried);
 
     let reasons = why_stale(
         &plan,

@@ -13,7 +13,7 @@ use pravo_actors::{
 };
 use pravo_model::policy::Role;
 use pravo_model::{Event, Severity, Spelling};
-use pravo_plan::Plan;
+use pravo_plan::{PendingTakeOver, Plan};
 use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, moves};
@@ -28,6 +28,8 @@ pub(super) struct PendingRun<'a> {
     pub(super) options: Options,
     pub(super) loaded: LoadedState,
     pub(super) spelling: Spelling,
+    /// True if the moves of a killed command are finished only in `loaded`.
+    pub(super) has_unfinished_moves: bool,
     mode: StartMode<'a>,
 }
 
@@ -59,7 +61,25 @@ impl<'a> PendingRun<'a> {
         } else {
             StateParts::Records
         };
-        let loaded = read_state(context, &opened, reading, &mut options.writes, &spelling)?;
+        let reader = context.locker(opened.state.clone());
+        let mut loaded = context.wait(LoadedState::read(&reader, reading))?;
+
+        let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
+        if has_unfinished_moves && carries_writes(&specification) {
+            moves::as_finished(&mut loaded.records);
+        } else if has_unfinished_moves {
+            let locker = locker_for(context, &specification, &opened, &mut options)?;
+            context.wait(loaded.finish_moves(&locker, reading, &mut options.writes, &spelling))?;
+            has_unfinished_moves = false;
+        }
+
+        if opened.is_temporary && options.save {
+            let backend = specification.settings().backend.as_ref();
+            options.take_over = backend.map(|it| PendingTakeOver {
+                place: it.place.digest(),
+                lineage: None,
+            });
+        }
         if loaded.records.is_empty() && mode.will_plan() {
             report_empty_state(context, specification.settings());
         }
@@ -71,6 +91,7 @@ impl<'a> PendingRun<'a> {
             options,
             loaded,
             spelling,
+            has_unfinished_moves,
             mode,
         })
     }
@@ -194,32 +215,27 @@ fn report_empty_state(context: &Context, settings: &Settings) {
     }
 }
 
-/// Reads the records, and finishes the moves of a command that was killed.
-fn read_state(
-    context: &Context,
-    opened: &OpenedState,
-    reading: StateParts,
-    writes: &mut WritePolicy,
-    spelling: &Spelling,
-) -> Result<LoadedState, Error> {
-    let reader = context.locker(opened.state.clone());
-    let mut loaded = context.wait(LoadedState::read(&reader, reading))?;
+/// Returns true if a plan of this root leaves its writes to the apply.
+pub(super) fn carries_writes(specification: &CachedConfig) -> bool {
+    specification.declarations().conventions.carries_writes
+}
 
-    if moves::unfinished(&loaded.records).next().is_some() {
-        let locker = locker_for(context, opened, writes)?;
-        context.wait(loaded.finish_moves(&locker, reading, writes, spelling))?;
-    }
-    Ok(loaded)
+/// Returns true if the run must leave the backend as it is, until somebody applies its plan.
+pub(super) fn writes_later(specification: &CachedConfig, options: &Options) -> bool {
+    carries_writes(specification) && !options.will_write
 }
 
 /// Returns the locker of a run, and creates the state if the run writes. A run that need not write
 /// becomes read-only where it may not.
 pub(super) fn locker_for(
     context: &Context,
+    specification: &CachedConfig,
     opened: &OpenedState,
-    writes: &mut WritePolicy,
+    options: &mut Options,
 ) -> Result<Locker, Error> {
     let state = opened.state.clone();
+    let waits = writes_later(specification, options) && !options.records_refresh;
+    let writes = &mut options.writes;
 
     let awaits_seal = !state.is_sealed() && context.storage.wants_seal();
     if *writes != WritePolicy::All && (awaits_seal || !may_write(opened)) {
@@ -228,6 +244,10 @@ pub(super) fn locker_for(
 
     match writes {
         WritePolicy::Nothing => Ok(context.locker(state)),
+        _ if opened.is_temporary && !options.will_write => Ok(context.locker(state)),
+        _ if waits && !awaits_seal && may_write(opened) => {
+            Ok(context.locker(state.for_writing_later()))
+        }
         _ => context.storage.writer(state),
     }
 }

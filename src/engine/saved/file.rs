@@ -1,11 +1,12 @@
 //! Applies a plan from a file, and notes in the file what is running and what is done.
 
-use super::{Outcome, Request, Source, is_whole};
+use super::{ApplyOptions, Outcome, Request, Source, is_whole, take_over};
 use crate::applied::Applied;
 use crate::context::Context;
 use crate::document::commands::tag_flags;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
+use crate::retry::{self, AttemptScope};
 use crate::stored::listed_tags;
 use pravo_plan::saved::{PlanPart, RunningPart, SavedPlanData};
 use pravo_plan::{Plan, PlanHeader};
@@ -18,16 +19,28 @@ struct FileSource {
     running: Option<(RunningPart, State)>,
 }
 
-/// Reads the plan in a file, which must be the `expected` one if a caller has shown it.
+/// Reads the plan in a file, which must be the `expected` one if a caller has shown it. Takes
+/// over Terraform's state if the plan needs that.
 pub(super) fn read(
     context: &Context,
     file: &PlanFile,
     expected: Option<&PlanHeader>,
+    options: &ApplyOptions,
 ) -> Result<SavedPlanData, Error> {
-    let saved = file.read(context)?;
+    let mut saved = file.read(context)?;
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
     }
+
+    retry::within(
+        options.lock_timeout,
+        &options.cancel,
+        AttemptScope::OneStep,
+        |time_left| {
+            take_over::prepare(context, &mut saved)
+                .inspect_err(|error| context.announce_wait(error, time_left))
+        },
+    )?;
     Ok(saved)
 }
 

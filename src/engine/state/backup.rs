@@ -4,16 +4,18 @@ use super::edited::EditTarget;
 use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::{IGNORE_FILE, IGNORED};
-use pravo_model::{Record, Revision, TransactionId};
-use pravo_store::Versioned;
+use pravo_model::{Address, Record, Revision, TransactionId};
 use pravo_store::recovery::{FailedWrite, Recovery};
+use pravo_store::{Records, Versioned};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
 const DIRECTORY: &str = ".pravo/backups";
 
-/// The number of files that are kept.
-const MAX_BACKUPS: usize = 20;
+/// The time for which a file is kept. A limit on their number would lose the first of a long loop.
+const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
 
 impl EditTarget<'_> {
     /// Saves the writes that undo an edit, runs it, and says how to undo it. `written` has each new
@@ -57,9 +59,28 @@ impl EditTarget<'_> {
                 "to undo this edit, run {}",
                 context.command(&format!("state recover {name}"))
             ));
-            remove_oldest(&context.root.join(DIRECTORY));
+            remove_expired(&context.root.join(DIRECTORY));
         }
         result
+    }
+
+    /// Like [`EditTarget::with_backup`], for an import that puts `new` records in place of all.
+    pub(crate) fn with_backup_of_all(
+        &self,
+        old: &Records,
+        new: &BTreeMap<Address, Record>,
+        edit: impl FnOnce() -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let written = Vec::from_iter(
+            new.values()
+                .map(|it| (it, old.get(&it.addr).map(AsRef::as_ref))),
+        );
+        let removed = old.values().filter(|it| !new.contains_key(&it.addr));
+        self.with_backup(
+            &written,
+            &Vec::from_iter(removed.map(|it| Versioned::clone(it))),
+            edit,
+        )
     }
 
     fn save(&self, recovery: &Recovery) -> io::Result<PathBuf> {
@@ -85,12 +106,12 @@ fn undoing(edited: &Record, expects: Revision, old: Option<&Versioned<Record>>) 
     }
 }
 
-/// The names sort by time. A file that can't be removed is tried again after the next edit.
-fn remove_oldest(directory: &Path) {
-    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    let mut files = Vec::from_iter(entries.map(|it| it.path()));
-    files.sort();
-    for file in files.iter().rev().skip(MAX_BACKUPS) {
-        fs::remove_file(file).ok();
+/// A file that can't be removed is tried again after the next edit.
+fn remove_expired(directory: &Path) {
+    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+        let written = entry.metadata().and_then(|it| it.modified());
+        if written.is_ok_and(|it| it.elapsed().is_ok_and(|age| age > LIFETIME)) {
+            fs::remove_file(entry.path()).ok();
+        }
     }
 }

@@ -4,9 +4,7 @@ use super::exchange::records_for_file;
 use super::{RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard, StateEdit};
 use crate::error::Error;
-use crate::kind::folder::take_over::sync_of;
 use crate::project::Project;
-use crate::state::publish_after;
 use pravo_actors::plugins::Source;
 use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Mode, Record, Spelling};
@@ -231,8 +229,7 @@ impl StateEditor {
             .unsealed(bytes)
             .and_then(|bytes| Recovery::parse(&bytes))
             .map_err(|problem| format!("{shown} {problem}"))?;
-        let locker = context.writing_locker()?;
-        if locker.state().lineage() != Some(recovery.lineage.as_str()) {
+        if context.writing_locker()?.state().lineage() != Some(recovery.lineage.as_str()) {
             return Err(Error::failed(format!(
                 "{shown} was written for another state (lineage {}); run the command in the root whose \
              apply wrote it",
@@ -247,13 +244,9 @@ impl StateEditor {
                 revision: found.count,
             },
         };
-        if sync_of(locker.state()).is_some() {
-            context.wait(locker.state().change_sync(|sync| {
-                sync.note_changes();
-                true
-            }))?;
-        }
-        let results = publish_after(context.folder(), context.wait(locker.recover(&recovery)))?;
+        let results = context.edit(StateEdit::Recover, |edited| {
+            context.wait(edited.locker()?.recover(&recovery))
+        })?;
         Ok(results
             .into_iter()
             .map(|(address, it)| (address, outcome(it)))
@@ -400,7 +393,11 @@ fn refuse_planned_moves(context: &Context, records: &Records, path: &Address) ->
                  with {} in a checkout without it",
                 spelling.of(home),
                 spelling.of(&record.addr),
-                context.command("plan -out FILE")
+                context.command(if context.is_folder() {
+                    "apply"
+                } else {
+                    "plan -out FILE"
+                })
             )));
         }
     }

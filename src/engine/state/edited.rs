@@ -10,7 +10,7 @@ use crate::storage::Storage;
 use pravo_store::{Locker, State, moves};
 
 /// The state that an edit works on.
-pub(super) struct EditTarget<'a> {
+pub(crate) struct EditTarget<'a> {
     pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
@@ -81,7 +81,17 @@ impl Context {
     }
 }
 
-impl EditTarget<'_> {
+impl<'a> EditTarget<'a> {
+    /// Returns the stored state as it is. This is for the edit that resolves a conflict with
+    /// Terraform's file, where [`Context::edit`] would only report that conflict.
+    pub(crate) fn despite_conflict(context: &'a Context, state: State) -> Self {
+        Self {
+            context,
+            state,
+            home: Home::Stored,
+        }
+    }
+
     /// Returns the locker for a change that is about to be made.
     pub(super) fn locker(&self) -> Result<Locker, Error> {
         let context = self.context;

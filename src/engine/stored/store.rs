@@ -88,7 +88,8 @@ impl PlanStore {
 
 fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duration) -> Summary {
     let header = plan.header.clone();
-    let changes = plan.changes.iter().map(|change| Entry {
+    let changes = plan.changes.iter().filter(|it| !it.is_mere_refresh());
+    let changes = changes.map(|change| Entry {
         addr: change.address.clone(),
         action: match change.action {
             Action::NoOp if change.is_change() => "delete-deposed".to_owned(),
@@ -102,6 +103,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
             .unwrap_or_default(),
         needs: plan.changes_needed_by(&change.address),
         unused: change.extras.unused,
+        imports: plan.carried.imports.contains_key(&change.address),
     });
     Summary {
         format: Summary::FORMAT,
@@ -132,6 +134,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         },
         changes: changes.collect(),
         reads: plan.reads.clone(),
+        carried: plan.carried.addresses_only(),
         outputs: plan.outputs.changed.keys().cloned().collect(),
         policies: plan.policies.clone(),
         key: None,

@@ -36,6 +36,9 @@ pub struct TfstateSync {
     /// The version of the state file that was imported last. It has no digest while an import is
     /// unfinished.
     pub tfstate: Option<TfstateVersion>,
+    /// The transaction of that import. Earlier releases wrote none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub imported_by: Option<TransactionId>,
     /// True if pravo has begun an apply or an edit since then.
     pub has_changes: bool,
     /// The lineage and the serial number of a file that holds all these changes.
@@ -87,6 +90,17 @@ impl TfstateSync {
             .is_some_and(|it| it.has_replaced_import);
         let is_imported = self.tfstate.as_ref().is_some_and(|it| it.sha256 == digest);
         is_imported && !is_replaced || self.has_published(digest)
+    }
+
+    /// Returns the digest of the version that was imported last, which is empty if there is none.
+    pub fn imported_digest(&self) -> &str {
+        self.tfstate.as_ref().map_or("", |it| &it.sha256)
+    }
+
+    /// Returns true if the file with this digest has exactly what the records have.
+    pub fn is_equal_to(&self, digest: &str) -> bool {
+        let published = self.published.as_ref().and_then(|it| it.digests.last());
+        !self.is_ahead() && published.map_or(self.imported_digest(), String::as_str) == digest
     }
 
     /// Returns true if a version of the file was imported, up to its last record.
@@ -150,6 +164,7 @@ impl TfstateSync {
     /// Notes that the records win over a version of the file.
     pub fn prefer_records_to(&mut self, file: &TfstateVersion) {
         self.tfstate = Some(file.clone());
+        self.imported_by = None;
         if let Some(published) = &mut self.published {
             published.digests.clear();
             published.has_replaced_import = false;

@@ -21,6 +21,9 @@ pub struct MoveHistory {
     since: BTreeMap<Address, u64>,
     /// The revision that the last move wrote. Any other change ends the trail.
     until: u64,
+    /// The old address, if an apply has made the move. No later plan takes that back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    applied_from: Option<Address>,
 }
 
 impl MoveHistory {
@@ -114,6 +117,23 @@ impl MoveBatch {
             .or_insert(record.revision);
         trail.until = record.revision + 1;
         Some(trail)
+    }
+
+    /// Like [`MoveBatch::trail`], for the moves that an apply makes. Its plan still fits the
+    /// records afterwards, so it can be applied again after a failure, or in further parts.
+    pub fn trail_of_apply(&self, record: &Record) -> MoveHistory {
+        let mut trail = record.trail().cloned().unwrap_or_default();
+        let first = *trail.since.get(&record.addr).unwrap_or(&record.revision);
+        if self.is_confirmed && self.addresses.contains_key(&record.addr) {
+            trail.since.clear();
+            trail.applied_from = Some(record.addr.clone());
+        }
+
+        trail
+            .since
+            .insert(self.new_name(&record.addr).clone(), first);
+        trail.until = record.revision + 1;
+        trail
     }
 
     /// Returns true if a record stays where it is and depends on one that moves.
@@ -218,6 +238,11 @@ impl Record {
     pub fn trail(&self) -> Option<&MoveHistory> {
         let trail = self.extras.trail.as_deref();
         trail.filter(|trail| trail.until == self.revision)
+    }
+
+    /// Returns its old address, if an apply has moved it and has not changed it otherwise.
+    pub fn moved_by_apply_from(&self) -> Option<&Address> {
+        self.trail()?.applied_from.as_ref()
     }
 
     /// Returns true if it has this revision, or had it here before plans moved it or what it uses.

@@ -62,7 +62,7 @@ fn other_root(saved: &Plan, plan: &Plan) -> Option<&'static str> {
 
     if saved.header.fingerprint != plan.header.fingerprint {
         Some("the configuration changed since the plan was made")
-    } else if saved.header.lineage != plan.header.lineage {
+    } else if saved.lineage() != plan.lineage() {
         Some("the state has another lineage")
     } else if imports.is_some_and(|(then, now)| then != now) {
         Some("Terraform's state file changed since the plan was made")

@@ -211,8 +211,17 @@ impl Plan {
         let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
         let needed = closure(chosen.clone(), &self.needs);
         let mut plan = self.clone();
-        let unused = plan.changes.iter().filter(|change| change.extras.unused);
+        let unused = plan
+            .changes
+            .iter()
+            .filter(|change| change.is_unused_answer());
         plan.unused_answers = unused.cloned().collect();
+        for change in self.changes.iter().filter(|it| it.extras.applied.is_some()) {
+            // Its apply skips the write of a mere refresh if the record is locked.
+            if !change.is_mere_refresh() {
+                plan.carried.remove(&change.address);
+            }
+        }
         plan.changes
             .retain(|change| chosen.contains(&change.address));
         // This part reads the records that earlier parts wrote.

@@ -5,15 +5,17 @@
 //! the next command finishes it.
 
 mod back;
+mod carried;
 mod unfinished;
 
 pub use back::{ExpectedRevisions, as_expected};
+pub use carried::{affected_by, as_planned};
 pub use unfinished::{as_finished, unfinished};
 
 use super::Edit;
 use crate::{Error, LockError, Locker, Records, Versioned};
 use pravo_model::record::MoveBatch;
-use pravo_model::{Action, Address, Record, TouchedNode, TransactionId, TransactionKind};
+use pravo_model::{Action, Address, Mode, Record, TouchedNode, TransactionId, TransactionKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -191,6 +193,18 @@ impl Edit {
     /// Returns the next revision of a record that moves, or that depends on one that does.
     fn next_after(&self, renames: &MoveBatch, record: &Record) -> Record {
         let mut next = renames.apply(&self.next(record));
+        if self.is_for_apply {
+            // A record with the transaction of an apply would pass for a finished change.
+            next.txn.clone_from(&record.txn);
+            next.refreshed_at = record.refreshed_at;
+            next.extras.trail = Some(Box::new(renames.trail_of_apply(record)));
+            if next.addr != record.addr && record.mode == Mode::Managed {
+                let commit = self.locker.holder().commit.as_ref();
+                next.extras.commit = commit.map(|it| it.hash.as_str().into());
+            }
+            return next;
+        }
+
         // The lock of a stopped apply makes saved plans stale, and this edit removes that lock.
         let is_known = !self.left.contains(&record.addr);
         next.extras.trail = renames.trail(record).filter(|_| is_known).map(Box::new);

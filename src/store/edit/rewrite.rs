@@ -40,11 +40,16 @@ impl Locker {
     }
 
     /// Accepts what reads have found: records without any object are removed, and the others no
-    /// longer name drifted attributes. They stay marked, so the next plan still looks at them.
+    /// longer name drifted attributes. They stay marked, so the next plan still looks at them. With
+    /// `keeps_revisions`, those make no saved plan stale.
     ///
     /// # Errors
     /// See [`Locker::replace_provider`].
-    pub async fn accept_drift(&self, records: Vec<Versioned<Record>>) -> Result<(), LockError> {
+    pub async fn accept_drift(
+        &self,
+        records: Vec<Versioned<Record>>,
+        keeps_revisions: bool,
+    ) -> Result<(), LockError> {
         let addrs = records.iter().map(|stored| stored.addr.clone()).collect();
         let (gone, changed): (Vec<_>, Vec<_>) = records
             .into_iter()
@@ -52,7 +57,10 @@ impl Locker {
 
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = async {
-            let change = |record: &mut Record| record.extras.drifted_in.clear();
+            let change = |record: &mut Record| {
+                record.extras.drifted_in.clear();
+                record.revision -= u64::from(keeps_revisions);
+            };
             let count = edit.rewrite(&changed, &Action::Refresh, change).await?;
             Ok(count + edit.remove(&gone).await?)
         };

@@ -2,7 +2,8 @@
 //! `meta.json`.
 
 use super::Edit;
-use crate::{Error, LockError, Locker, State};
+use crate::locks::LOCKS;
+use crate::{Error, LockError, Locker, NEWEST, POLICIES, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
@@ -45,6 +46,27 @@ impl State {
     ) -> Result<bool, Error> {
         self.change_meta(|meta| change(meta.terraform.get_or_insert_default()))
             .await
+    }
+
+    /// Copies the policies, the locks and the mark of the newest job to a state in memory. A plan
+    /// that is made there then sees all that its apply will find after the import.
+    ///
+    /// # Errors
+    /// Fails if this state can't be read.
+    pub async fn copy_what_outlasts_an_import(&self, to: &Self) -> Result<(), Error> {
+        if self.meta().is_none() {
+            return Ok(());
+        }
+
+        let objects = self.objects();
+        let (policies, locks) = tokio::try_join!(objects.list(POLICIES), objects.list(LOCKS))?;
+        let keys = [policies, locks, vec![NEWEST.to_owned()]].concat();
+        for (key, object) in keys.iter().zip(objects.get_many(&keys).await?) {
+            if let Some(object) = object {
+                to.objects().put(key, object.bytes.to_vec(), None).await?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -148,6 +170,7 @@ impl Edit {
         state
             .change_sync(|sync| {
                 sync.tfstate = Some(file.stamp.clone());
+                sync.imported_by = Some(self.txn.clone());
                 sync.newer_after = Some(self.txn.clone());
                 sync.may_lack_file = file.is_from_elsewhere;
                 true

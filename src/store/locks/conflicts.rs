@@ -34,7 +34,7 @@ impl Locker {
         intent: &ApplyIntent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
-        let mut keys = BTreeSet::from_iter(self.state.keys("locks/", ".lock").await?);
+        let mut keys = BTreeSet::from_iter(self.state.keys(super::LOCKS, ".lock").await?);
         for addr in own {
             keys.remove(&lock_key(addr));
         }

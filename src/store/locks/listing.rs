@@ -30,7 +30,7 @@ impl Locker {
     /// # Errors
     /// Fails if the locks can't be listed.
     pub async fn lock_listing(&self) -> Result<LockListing, Error> {
-        let keys = self.state.keys("locks/", ".lock").await?;
+        let keys = self.state.keys(super::LOCKS, ".lock").await?;
         Ok(self.lock_listing_of(keys.into_iter().collect()).await)
     }
 

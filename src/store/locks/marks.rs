@@ -19,7 +19,7 @@ fn mark(lock: &mut Lock) {
 
 impl HeldLock {
     /// Returns true if the lock has the mark of a create.
-    pub(crate) fn has_create_mark(&self) -> bool {
+    pub fn has_create_mark(&self) -> bool {
         is_marked(&self.lock)
     }
 

@@ -35,7 +35,9 @@ impl State {
     /// # Errors
     /// Fails if the backend can't be read.
     pub async fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
-        Ok(self.read_locks(&self.keys("locks/", ".lock").await?).await)
+        Ok(self
+            .read_locks(&self.keys(super::LOCKS, ".lock").await?)
+            .await)
     }
 
     pub(super) async fn read_locks(&self, keys: &[String]) -> Listing<Versioned<Lock>> {
@@ -77,9 +79,9 @@ impl State {
 
 /// Returns the address whose lock has that key; `None` if the key was shortened.
 pub(super) fn locked_by(key: &str) -> Option<Address> {
-    name::decode(key.strip_prefix("locks/")?.strip_suffix(".lock")?)
+    name::decode(key.strip_prefix(super::LOCKS)?.strip_suffix(".lock")?)
 }
 
 pub(super) fn lock_key(addr: &Address) -> String {
-    ["locks/", &name::encode(addr), ".lock"].concat()
+    [super::LOCKS, &name::encode(addr), ".lock"].concat()
 }

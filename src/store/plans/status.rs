@@ -1,7 +1,7 @@
 //! Computes the status of a stored plan by comparing each change with the state.
 
 use super::{AppliedChange, Baseline, Claim, Entry, ListedPlan, PlanProgress, Summary};
-use crate::moves::{ExpectedRevisions, as_expected};
+use crate::moves::{ExpectedRevisions, as_expected, as_planned};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_model::holder::lease_status;
 use pravo_model::{Address, LeaseStatus, Mode, Record, Revision, Time, TransactionId};
@@ -115,6 +115,9 @@ impl Locker {
         let expected = expected(summary, &plan.progress);
         if may_be_moved(&records, &expected) {
             as_expected(records.to_mut(), &expected);
+        }
+        if !summary.carried.is_empty() {
+            as_planned(records.to_mut(), &summary.carried);
         }
 
         plan.split(summary, &records, &deletes_in_use(summary, &records));
@@ -258,7 +261,11 @@ impl Stored {
                 .filter_map(|claim| claim.txn.as_ref())
                 .any(|txn| is_made_by(entry, record, txn));
             let is_in_use = record.is_some() && in_use.contains(&entry.addr);
-            if is_in_use || has_moved(records, &entry.addr, expected) && !is_running {
+            // An apply that failed may have made the import, and nothing else.
+            let is_imported =
+                entry.imports && record.is_some_and(|it| it.extras.imported.is_some());
+            let is_own_work = is_running || is_imported;
+            if is_in_use || has_moved(records, &entry.addr, expected) && !is_own_work {
                 open.push(&entry.addr);
             }
         }

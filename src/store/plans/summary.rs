@@ -2,6 +2,7 @@
 
 use super::Authors;
 use pravo_model::policy::PolicyChange;
+use pravo_model::record::CarriedWrites;
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Revision, Time, json};
 use serde::{Deserialize, Serialize};
@@ -58,6 +59,9 @@ pub struct Summary {
     pub changes: Vec<Entry>,
     /// The records that it only reads.
     pub reads: BTreeMap<Address, Revision>,
+    /// The moves that its apply makes first. The other fields have the addresses after them.
+    #[serde(default, skip_serializing_if = "CarriedWrites::is_empty")]
+    pub carried: CarriedWrites,
     /// The names of the outputs that it changes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outputs: Vec<String>,
@@ -108,6 +112,9 @@ pub struct Entry {
     /// True for a read whose answer is not recorded.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unused: bool,
+    /// True if the apply imports its object.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub imports: bool,
 }
 
 impl Summary {

@@ -9,7 +9,11 @@ const APPLY: &str = "apply -auto-approve -parallelism=1";
 
 /// Returns an initialised folder that has only its provider.
 pub(super) fn empty_folder() -> Estate {
-    let estate = fresh("");
+    as_folder(fresh(""))
+}
+
+/// Puts a Terraform folder without resources in place of the specification in CUE.
+pub(super) fn as_folder(estate: Estate) -> Estate {
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
     estate.world.write("provider.tf", PROVIDER_BLOCKS);
     estate.ends(0, "init");

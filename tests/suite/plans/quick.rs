@@ -2,7 +2,7 @@
 
 mod histories;
 
-use super::folder::{applied, empty_folder, hand_to_terraform, write};
+use super::folder::{applied, as_folder, empty_folder, hand_to_terraform, write};
 use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::world::has;
 use serde_json::{Value, json};
@@ -100,6 +100,7 @@ fn only_an_edited_file_costs_a_refresh_and_only_one() {
 
     estate.world.write("site/1", "x");
     assert_eq!(calls(&estate, QUICK, "read"), 1);
+    estate.ends(0, "apply -auto-approve -minimal-refresh");
     assert_eq!(calls(&estate, QUICK, "read"), 0);
 
     std::fs::remove_file(estate.world.dir.join("site/2")).unwrap();
@@ -143,12 +144,16 @@ fn an_edit_beside_a_secret_refreshes_and_a_new_secret_does_not() {
         &estate.ends(0, QUICK),
         "8 of 8 resources were refreshed, because the configuration of the provider test",
     );
+    estate.ends(0, "apply -auto-approve -minimal-refresh");
     assert_eq!(calls(&estate, QUICK, "read"), 0);
 }
 
 #[test]
 fn the_most_specific_age_wins_and_an_idle_provider_is_not_started() {
-    let estate = applied(THINGS);
+    // A plugin under development would be asked for its schema.
+    let estate = as_folder(Estate::installed(""));
+    write(&estate, THINGS);
+    estate.apply();
     let set_ages = |ages: &str| {
         estate
             .world

@@ -90,6 +90,11 @@ impl Earlier {
     }
 
     fn assert_opens_whole(&self) {
+        self.assert_opens_whole_after(|_| ());
+    }
+
+    /// Compares what is printed today and what was printed then, after `normalize` has seen both.
+    fn assert_opens_whole_after(&self, normalize: fn(&mut Value)) {
         for (name, line) in [
             ("resources", "state query resources"),
             ("outputs", "output"),
@@ -97,7 +102,10 @@ impl Earlier {
             ("plans", "plan list"),
             ("plan", "show secret.plan"),
         ] {
-            assert_contains(&self.json(line), &self.printed(name), name);
+            let (mut now, mut before) = (self.json(line), self.printed(name));
+            normalize(&mut now);
+            normalize(&mut before);
+            assert_contains(&now, &before, name);
         }
     }
 
@@ -341,11 +349,23 @@ fn an_earlier_digest_of_files_holds_until_they_change() {
     has(&earlier.ok("plan -minimal-refresh"), "1 refreshed");
 }
 
+/// Sorts the sets of the archives below. That release printed them in another order than OpenTofu.
+fn sort_sets(value: &mut Value) {
+    match value {
+        Value::Array(set) if set.iter().all(|it| it.get("value").is_some()) => {
+            set.sort_by_key(Value::to_string)
+        }
+        Value::Array(list) => list.iter_mut().for_each(sort_sets),
+        Value::Object(fields) => fields.values_mut().for_each(sort_sets),
+        _ => {}
+    }
+}
+
 #[test]
 fn earlier_sets_of_objects_plan_no_change_and_their_plans_apply() {
     for (name, flag) in [("3ca7d96-sets-folder", "-var"), ("3ca7d96-sets-cue", "-t")] {
         let earlier = Earlier::unpack(name);
-        earlier.assert_opens_whole();
+        earlier.assert_opens_whole_after(sort_sets);
         has(&earlier.ok("plan -detailed-exitcode"), "planned 0 of");
         earlier.ok("plan -detailed-exitcode -full");
 

@@ -53,6 +53,6 @@ jobs:
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
       - run: pravo -C infra init
       - run: pravo -C infra plan -read-only -detailed-exitcode

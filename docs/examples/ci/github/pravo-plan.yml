@@ -16,7 +16,7 @@ jobs:
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
       - run: pravo -C infra init
       - run: pravo -C infra plan -base origin/main -read-only -format markdown > plan.md
       - run: test ! -s plan.md || gh pr comment "$URL" --body-file plan.md

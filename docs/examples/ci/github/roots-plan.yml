@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v7
         with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
       - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
       - run: pravo init -all
       - run: pravo plan -all -base origin/main -format markdown > plan.md
       - run: test ! -s plan.md || gh pr comment "$URL" --body-file plan.md

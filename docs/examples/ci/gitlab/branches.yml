@@ -12,11 +12,13 @@ default:
     - git fetch origin main
     - pravo -C infra init
 variables:
-  AWS_ROLE_ARN: $PLAN_ROLE
+  AWS_ROLE_ARN: $READ_ROLE
   GIT_DEPTH: "0"
   PRAVO_ACTOR: $GITLAB_USER_LOGIN
   PRAVO_REASON: merge request $CI_MERGE_REQUEST_IID
 plan:
+  variables:
+    AWS_ROLE_ARN: $PLAN_ROLE
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_PROJECT_ID
   script:

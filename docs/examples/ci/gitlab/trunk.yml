@@ -10,7 +10,7 @@ default:
     - export PRAVO_CACHE_DIR="$PWD/.cache"
     - pravo -C infra init
 variables:
-  AWS_ROLE_ARN: $PLAN_ROLE
+  AWS_ROLE_ARN: $READ_ROLE
   GIT_DEPTH: "0"
 plan:
   rules:

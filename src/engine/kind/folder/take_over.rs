@@ -30,6 +30,7 @@ use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::{OpenedState, StateAccess, Variables};
+use crate::state::EditTarget;
 use crate::tfstate::TfstateContents;
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Dialect, TfstateSync};
@@ -112,9 +113,16 @@ impl Folder<'_> {
             }
         }
 
+        if matches!(access, StateAccess::Save | StateAccess::Write) {
+            self.check_take_over(&stored.state, file.as_ref(), backend, settings)?;
+        }
         if access != StateAccess::Write {
+            let state = self.in_memory(file.as_ref())?;
+            if access == StateAccess::Save {
+                self.wait(stored.state.copy_what_outlasts_an_import(&state))?;
+            }
             return Ok(OpenedState {
-                state: self.in_memory(file.as_ref())?,
+                state,
                 seal: None,
                 is_temporary: true,
             });
@@ -122,6 +130,24 @@ impl Folder<'_> {
 
         self.import_into(stored.state, file, backend, settings)?;
         self.open_root(settings, access, declared)
+    }
+
+    /// Fails if the settings of the folder do not allow a take-over.
+    fn check_take_over(
+        &self,
+        state: &State,
+        file: Option<&TfstateContents>,
+        backend: &Backend,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        self.require_seal(backend, state, file.is_some_and(|it| it.is_encrypted))?;
+        if sync_of(state).is_none() {
+            self.require_choice_to_publish(backend, settings)?;
+        }
+        if !state.is_sealed() {
+            self.storage.refuse_clear(state.location())?;
+        }
+        Ok(())
     }
 
     /// Ties a state to its backend, and writes the records of the file, if there is one.
@@ -132,11 +158,6 @@ impl Folder<'_> {
         backend: &Backend,
         settings: &Settings,
     ) -> Result<(), Error> {
-        let is_encrypted = file.as_ref().is_some_and(|it| it.is_encrypted);
-        self.require_seal(backend, &state, is_encrypted)?;
-        if sync_of(&state).is_none() {
-            self.require_choice_to_publish(backend, settings)?;
-        }
         if file.is_some() {
             self.admit(StateEdit::TakeOver)?;
         }
@@ -494,8 +515,14 @@ impl Folder<'_> {
                     .map(|it| it.declarations())
                     .as_ref(),
             ));
-            file.keep_protections(&self.wait(locker.state().records())?);
-            self.wait(locker.import_tfstate(file.contents(), |_| true))?;
+            let records = self.wait(locker.state().records())?;
+            file.keep_protections(&records);
+
+            let edited = EditTarget::despite_conflict(self, locker.state().clone());
+            edited.with_backup_of_all(&records, &file.records, || {
+                self.wait(locker.import_tfstate(file.contents(), |_| true))
+                    .map(drop)
+            })?;
         }
         self.register_state(backend, &settings.state, file.dialect.or(sync.dialect));
         Ok(file.records.len())

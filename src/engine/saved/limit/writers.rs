@@ -7,7 +7,7 @@ use pravo_model::{
 };
 use pravo_plan::Plan;
 use pravo_plan::stale::{StaleRecord, stale};
-use pravo_store::Records;
+use pravo_store::{Records, moves};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -22,6 +22,8 @@ struct Search<'a> {
     number: Option<u64>,
     records: &'a Records,
     left: BTreeMap<Address, StaleRecord>,
+    /// The new address of each record that the plan moves. The log has the old one.
+    moved: BTreeMap<&'a Address, &'a Address>,
 }
 
 /// Returns a resource that somebody has written since a plan was saved who is neither an older job
@@ -29,7 +31,8 @@ struct Search<'a> {
 pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option<Address>, Error> {
     let (context, locker) = (&planned.context, &planned.run.locker);
     let state = locker.state();
-    let records = &context.wait(state.records())?;
+    let records = &mut context.wait(state.records())?;
+    moves::as_planned(records, &saved.carried);
 
     let managed = saved.changes.iter().filter(|it| it.mode == Mode::Managed);
     let changed = BTreeSet::from_iter(managed.map(|it| &it.address));
@@ -53,6 +56,12 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
     let mut search = Search {
         number: locker.holder().sequence,
         records,
+        moved: saved
+            .carried
+            .moves
+            .iter()
+            .map(|(to, from)| (from, to))
+            .collect(),
         left: found
             .into_iter()
             .map(|it| (it.address.clone(), it))
@@ -92,7 +101,10 @@ impl Search<'_> {
         }
 
         for write in transaction.changes.iter().rev() {
-            let Some(stale) = self.left.get(&write.addr) else {
+            let address = self.moved.get(&write.addr).copied().unwrap_or(&write.addr);
+            let is_mere_refresh = matches!(write.action, Action::Refresh | Action::Drift)
+                && write.before_revision == write.after_revision;
+            let Some(stale) = self.left.get(address).filter(|_| !is_mere_refresh) else {
                 continue;
             };
 
@@ -103,7 +115,7 @@ impl Search<'_> {
                 return Some(write.addr.clone());
             }
             if is_first_write(stale, write.before_revision, &transaction.id) {
-                self.left.remove(&write.addr);
+                self.left.remove(address);
             }
         }
         None

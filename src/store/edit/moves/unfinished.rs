@@ -56,13 +56,36 @@ impl Locker {
     /// # Errors
     /// Fails if a node stays locked, or if the state can't be written.
     pub async fn finish_moves(&self, records: &Records) -> Result<(), LockError> {
-        let marked = unfinished(records).map(|(old, mark)| (old.addr.clone(), mark.to.clone()));
-        let locked = Moving::new(MoveBatch::planned(marked), records).addresses();
-
+        let locked = affected(records);
         let (mut edit, open) = Edit::begin(self, &locked, TransactionKind::Edit).await?;
         let done = edit.finish_moves(&locked).await;
         edit.end(open, done, "moved after an interruption").await
     }
+
+    /// Like [`Locker::finish_moves`], before the apply of a plan that has finished them in memory.
+    /// That plan stays current. The locks of the killed command stay too, and its apply deals with
+    /// them.
+    ///
+    /// # Errors
+    /// See [`Locker::finish_moves`].
+    pub async fn finish_moves_for_apply(&self) -> Result<(), LockError> {
+        let locked = affected(&self.state().records().await?);
+        if locked.is_empty() {
+            return Ok(());
+        }
+
+        let (mut edit, open) = Edit::begin(self, &locked, TransactionKind::Edit).await?;
+        edit.is_for_apply = true;
+        let done = edit.finish_moves(&locked).await;
+        edit.done.clear();
+        edit.end(open, done, "moved after an interruption").await
+    }
+}
+
+/// Returns the addresses that are written when the unfinished moves go on.
+fn affected(records: &Records) -> BTreeSet<Address> {
+    let marked = unfinished(records).map(|(old, mark)| (old.addr.clone(), mark.to.clone()));
+    Moving::new(MoveBatch::planned(marked), records).addresses()
 }
 
 impl Edit {

@@ -1,0 +1,77 @@
+//! Checks under the locks of an apply that its plan still holds.
+
+use super::mark_for_refresh::loses_object;
+use super::{ApplyRun, actor_ended};
+use crate::options::LastCheck;
+use crate::run::RunError;
+use pravo_model::Address;
+use pravo_plan::stale::stale_with;
+use pravo_store::{Error, Records, moves};
+use std::collections::BTreeSet;
+
+/// The records that an apply needs. These are all of the state if it moves or loses an object.
+pub(super) struct CheckedRecords {
+    pub(super) stored: Records,
+    /// The same records after the writes that the plan carries.
+    pub(super) planned: Records,
+}
+
+impl ApplyRun<'_> {
+    /// Reads the records, and returns them. Fails if the plan is stale.
+    pub(super) async fn check_plan(&mut self) -> Result<CheckedRecords, RunError> {
+        // The locks are checked first, so that an apply which ends in between shows in the records.
+        self.check_other_applies().await?;
+        if let Some(LastCheck(check)) = self.last_check.take() {
+            let checked = tokio::task::spawn_blocking(check).await;
+            checked.map_err(|_| actor_ended("the check of other roots"))??;
+        }
+
+        let (policies, stored) = tokio::join!(self.check_policies(), self.read_records());
+        policies?;
+        let stored = stored?;
+        let mut planned = stored.clone();
+        moves::as_planned(&mut planned, &self.plan.carried);
+
+        let spelling = &self.context.graph.spelling;
+        let changed = stale_with(&self.plan, self.changes(), |it| {
+            Some(&planned.get(it)?.value)
+        });
+        let mut reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
+        reasons.extend(self.new_readers_of_moves(&stored));
+
+        // Records that the plan does not name can forbid a destroy too, such as a new dependent.
+        if reasons.is_empty() && self.changes().any(loses_object) {
+            reasons = self.objections(&planned);
+        }
+        if !reasons.is_empty() {
+            return Err(RunError::stale(self.is_saved, &reasons, &spelling.commands));
+        }
+        Ok(CheckedRecords { stored, planned })
+    }
+
+    /// Reads each record that the plan names by itself, because a listing may lag behind. The
+    /// others are listed only if one of them may use an object that moves or is lost.
+    async fn read_records(&self) -> Result<Records, Error> {
+        let (plan, writes) = (&self.plan, &self.writes);
+        let mut named = BTreeSet::from_iter(plan.expects.keys().chain(plan.reads.keys()));
+        named.extend(writes.other_locks.iter().chain(&writes.refreshes));
+        named.extend(
+            plan.reads
+                .keys()
+                .filter_map(|it| plan.carried.moves.get(it)),
+        );
+        let addresses: Vec<Address> = named.iter().copied().cloned().collect();
+
+        let state = self.context.locker.state();
+        if writes.moves.is_empty() && !self.changes().any(loses_object) {
+            return state.some_records(&addresses).await;
+        }
+
+        let (mut records, all) = tokio::try_join!(state.some_records(&addresses), state.records())?;
+        records.extend(
+            all.into_iter()
+                .filter(|(address, _)| !named.contains(address)),
+        );
+        Ok(records)
+    }
+}
