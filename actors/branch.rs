@@ -207,8 +207,12 @@ impl Branch {
                 "this branch needs {names}, which the state does not record as {base} has it{by}"
             );
             Diagnostic::error(summary)
-                .with_help(format!("the job of {base} has not finished, or another branch is applied and not merged"))
-                .with_help("plan again after that; if that job has failed, plan without -base")
+                .with_help(
+                    "another branch is applied and not merged, or an apply has run outside of git",
+                )
+                .with_help(
+                    "rebase when that change is merged, or plan without -base, which undoes it",
+                )
         } else {
             Diagnostic::error(format!(
                 "this branch needs {names}, which others have changed{by}; rebase it on {base}"

@@ -1,7 +1,6 @@
 //! Reads the state with [`State`], and changes it by hand with [`StateEditor`].
 
 mod attributes;
-mod backup;
 mod check;
 mod copy;
 mod edit;
@@ -20,7 +19,6 @@ pub use crate::kind::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
-pub(crate) use edited::EditTarget;
 pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use exchange::{publish_after, publish_after_apply};
 pub(crate) use file::StateFile;

@@ -1,6 +1,7 @@
 //! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
 //! state.
 
+pub(crate) mod backup;
 mod changes;
 mod cloud;
 pub(crate) mod compare;

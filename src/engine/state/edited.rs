@@ -5,12 +5,14 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::StateAccess;
+use crate::kind::folder::backup::Backup;
 use crate::state::publish_after;
 use crate::storage::Storage;
-use pravo_store::{Locker, State, moves};
+use pravo_model::Record;
+use pravo_store::{Locker, State, Versioned, moves};
 
 /// The state that an edit works on.
-pub(crate) struct EditTarget<'a> {
+pub(super) struct EditTarget<'a> {
     pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
@@ -81,15 +83,22 @@ impl Context {
     }
 }
 
-impl<'a> EditTarget<'a> {
-    /// Returns the stored state as it is. This is for the edit that resolves a conflict with
-    /// Terraform's file, where [`Context::edit`] would only report that conflict.
-    pub(crate) fn despite_conflict(context: &'a Context, state: State) -> Self {
-        Self {
-            context,
-            state,
-            home: Home::Stored,
+impl EditTarget<'_> {
+    /// Runs an edit. If it changes the stored state of a folder, it gets a [`Backup`].
+    pub(super) fn with_backup(
+        &self,
+        written: &[(&Record, Option<&Versioned<Record>>)],
+        removed: &[Versioned<Record>],
+        edit: impl FnOnce() -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        if !self.is_stored() || !self.context.is_folder() {
+            return edit();
         }
+        let backup = Backup {
+            context: self.context,
+            state: &self.state,
+        };
+        backup.around_edit(written, removed, edit)
     }
 
     /// Returns the locker for a change that is about to be made.

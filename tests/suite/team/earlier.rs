@@ -351,10 +351,9 @@ fn an_earlier_digest_of_files_holds_until_they_change() {
 
 /// Sorts the sets of the archives below. That release printed them in another order than OpenTofu.
 fn sort_sets(value: &mut Value) {
+    let is_element = |it: &Value| it.get("value").or(it.get("size")).is_some();
     match value {
-        Value::Array(set) if set.iter().all(|it| it.get("value").is_some()) => {
-            set.sort_by_key(Value::to_string)
-        }
+        Value::Array(set) if set.iter().all(is_element) => set.sort_by_key(Value::to_string),
         Value::Array(list) => list.iter_mut().for_each(sort_sets),
         Value::Object(fields) => fields.values_mut().for_each(sort_sets),
         _ => {}

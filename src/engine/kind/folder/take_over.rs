@@ -21,6 +21,7 @@
 //! - A state belongs to one workspace of one backend.
 
 use super::Folder;
+use super::backup::Backup;
 use super::compare::{
     TfstateStatus, compare, conflict, missing, needs_file, read_if_changed, read_named,
 };
@@ -30,7 +31,6 @@ use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::{OpenedState, StateAccess, Variables};
-use crate::state::EditTarget;
 use crate::tfstate::TfstateContents;
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Dialect, TfstateSync};
@@ -518,8 +518,11 @@ impl Folder<'_> {
             let records = self.wait(locker.state().records())?;
             file.keep_protections(&records);
 
-            let edited = EditTarget::despite_conflict(self, locker.state().clone());
-            edited.with_backup_of_all(&records, &file.records, || {
+            let backup = Backup {
+                context: self,
+                state: locker.state(),
+            };
+            backup.around_import(&records, &file.records, || {
                 self.wait(locker.import_tfstate(file.contents(), |_| true))
                     .map(drop)
             })?;

@@ -1,12 +1,12 @@
 //! Keeps the records that an edit of a folder's state removes or overwrites, as a recovery file.
 
-use super::edited::EditTarget;
+use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_model::{Address, Record, Revision, TransactionId};
 use pravo_store::recovery::{FailedWrite, Recovery};
-use pravo_store::{Records, Versioned};
+use pravo_store::{Records, State, Versioned};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,10 +17,16 @@ const DIRECTORY: &str = ".pravo/backups";
 /// The time for which a file is kept. A limit on their number would lose the first of a long loop.
 const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
 
-impl EditTarget<'_> {
+/// Makes the backups of a stored state.
+pub(crate) struct Backup<'a> {
+    pub(crate) context: &'a Context,
+    pub(crate) state: &'a State,
+}
+
+impl Backup<'_> {
     /// Saves the writes that undo an edit, runs it, and says how to undo it. `written` has each new
     /// record with the one that it replaces.
-    pub(super) fn with_backup(
+    pub(crate) fn around_edit(
         &self,
         written: &[(&Record, Option<&Versioned<Record>>)],
         removed: &[Versioned<Record>],
@@ -34,8 +40,7 @@ impl EditTarget<'_> {
             let count = new.revision.max(old.map_or(0, |it| it.revision) + 1);
             writes.push(undoing(new, Revision { count, ..new.at() }, *old));
         }
-        if !self.is_stored() || !context.is_folder() || writes.iter().all(|it| it.record.is_none())
-        {
+        if writes.iter().all(|it| it.record.is_none()) {
             return edit();
         }
 
@@ -64,8 +69,8 @@ impl EditTarget<'_> {
         result
     }
 
-    /// Like [`EditTarget::with_backup`], for an import that puts `new` records in place of all.
-    pub(crate) fn with_backup_of_all(
+    /// Like [`Backup::around_edit`], for an import that puts `new` records in place of all.
+    pub(crate) fn around_import(
         &self,
         old: &Records,
         new: &BTreeMap<Address, Record>,
@@ -76,7 +81,7 @@ impl EditTarget<'_> {
                 .map(|it| (it, old.get(&it.addr).map(AsRef::as_ref))),
         );
         let removed = old.values().filter(|it| !new.contains_key(&it.addr));
-        self.with_backup(
+        self.around_edit(
             &written,
             &Vec::from_iter(removed.map(|it| Versioned::clone(it))),
             edit,
