@@ -1,4 +1,4 @@
-# The image that the workflows of docs/guides/ci.md run in. Its context holds the unpacked archives as amd64 and arm64.
+# An image with pravo and the programs that a job of CI needs. Its context holds the unpacked archives as amd64 and arm64.
 FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates curl gh git openssh-client \

@@ -7,7 +7,8 @@
 //!
 //! Each script is a test of its own: `cargo test --workspace commands::lifecycle::twins` runs
 //! `tests/commands/lifecycle/twins.txtar`. Those in `git` need that program, and run with
-//! `-- --ignored`.
+//! `-- --ignored`. Those in `linux` are skipped on other systems. `tests/bin` has helpers in place
+//! of the programs that differ on macOS.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 #![allow(
     clippy::disallowed_methods,
@@ -43,7 +44,8 @@ fn main() -> ExitCode {
         let name = path.strip_prefix(&root).unwrap().with_extension("");
         let name = format!("commands::{}", name.display()).replace('/', "::");
         let needs_git = name.starts_with("commands::git::");
-        Trial::test(name, move || check(&path)).with_ignored_flag(needs_git)
+        let needs_linux = name.starts_with("commands::linux::") && !cfg!(target_os = "linux");
+        Trial::test(name, move || check(&path)).with_ignored_flag(needs_git || needs_linux)
     }));
     assert!(!trials.is_empty(), "tests/commands holds no script");
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()

@@ -56,6 +56,8 @@ jobs:
           RUSTDOCFLAGS: -D warnings
 
   macos:
+    # A release needs only the smoke test of its archive on macOS.
+    if: github.ref_type != 'tag'
     runs-on: macos-latest
     timeout-minutes: 90
     steps:

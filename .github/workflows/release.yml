@@ -24,10 +24,14 @@ jobs:
       - run: .ci/release
       - name: Check that the tag is the version
         run: test "v$(target/*/dist/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
-      - name: Apply a folder with the unpacked archive
+      - name: Install the archive, and apply a folder with it
         run: |
-          tar -xzf target/pravo-*.tar.gz -C "$RUNNER_TEMP" --strip-components 1
-          cd "$RUNNER_TEMP"
+          release=$RUNNER_TEMP/releases/latest/download
+          mkdir -p "$release"
+          cp target/pravo-*.tar.gz "$release"
+          cat target/pravo-*.sha256 > "$release/SHA256SUMS"
+          sh .github/actions/setup-pravo/install.sh -r "file://$RUNNER_TEMP" -d "$RUNNER_TEMP/smoke"
+          cd "$RUNNER_TEMP/smoke"
           echo 'resource "random_pet" "a" {}' > main.tf
           ./pravo init
           ./pravo apply -auto-approve

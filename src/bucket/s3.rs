@@ -92,7 +92,7 @@ impl S3 {
     /// a policy does not name, whether it exists or not.
     async fn is_unlisted(&self, key: &str) -> bool {
         // The key itself would come first, so one page is enough.
-        let page = self.list(key, None, None).await;
+        let page = self.list(key, Some("/"), None, None).await;
         page.is_ok_and(|page| page.objects.iter().all(|it| it.key != key))
     }
 
@@ -176,6 +176,7 @@ impl S3 {
     pub(crate) async fn list(
         &self,
         prefix: &str,
+        delimiter: Option<&str>,
         after: Option<&str>,
         token: Option<&str>,
     ) -> Result<Page, Failure> {
@@ -184,7 +185,7 @@ impl S3 {
             .list_objects_v2()
             .bucket(&self.location.bucket)
             .prefix(prefix)
-            .delimiter("/")
+            .set_delimiter(delimiter.map(str::to_owned))
             .set_start_after(after.map(str::to_owned))
             .set_continuation_token(token.map(str::to_owned));
         let answer = in_time(0, request.send()).await??;

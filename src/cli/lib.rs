@@ -36,6 +36,7 @@ use ui::Ui;
 /// binary was built from.
 pub fn main(commit: Option<&str>) -> u8 {
     let ui = Ui::default();
+    system::allow_more_open_files();
 
     let code = match system::arguments() {
         Ok(arguments) => dispatch(ui, &arguments, commit),

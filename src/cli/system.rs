@@ -6,6 +6,7 @@
 )]
 
 use pravo_engine::{Project, ProjectOptions, Time};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::ffi::OsString;
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -115,4 +116,24 @@ pub(crate) fn stdin_is_terminal() -> bool {
 /// Returns true if standard error is a terminal.
 pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
+}
+
+/// Raises the soft limit of open files, as programs in Go do. A shell on macOS starts with 256, and
+/// each provider configuration needs several.
+pub(crate) fn allow_more_open_files() {
+    let limit = getrlimit(Resource::Nofile);
+
+    // macOS reports no hard limit, but may refuse more than the second number.
+    for wanted in [65_536, 10_240] {
+        let wanted = limit.maximum.map_or(wanted, |it| it.min(wanted));
+        let raised = Rlimit {
+            current: Some(wanted),
+            ..limit
+        };
+        if limit.current.is_none_or(|it| it >= wanted)
+            || setrlimit(Resource::Nofile, raised).is_ok()
+        {
+            return;
+        }
+    }
 }

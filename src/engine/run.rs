@@ -637,6 +637,12 @@ pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Err
 
     // A caller may take any directory for a folder, and an empty one would plan to destroy all.
     if context.is_folder() && !pravo_spec::terraform::has_configuration_file(&context.root) {
+        if let Err(error) = std::fs::read_dir(&context.root) {
+            return Err(Error::failed(format!(
+                "cannot read {}: {error}",
+                context.root.display()
+            )));
+        }
         return Err(Error::failed(format!(
             "the directory has no configuration files; write a .tf file, or destroy what the \
              state records with {}",

@@ -92,6 +92,17 @@ impl InstallError {
         ))
     }
 
+    /// A source that may have the provider has not answered. Its error comes first.
+    pub(crate) fn unreachable(source: &Source, missed: &[String], looked: &[String]) -> Self {
+        let lines = missed
+            .iter()
+            .chain(looked.iter().filter(|it| !missed.contains(it)));
+        let lines: String = lines.map(|line| format!("\n  - {line}")).collect();
+        Self::NotFound(format!(
+            "the provider {source} could not be downloaded{lines}"
+        ))
+    }
+
     /// No source has the version that the lock file names.
     pub(crate) fn locked_nowhere(source: &Source, version: &Version, looked: &[String]) -> Self {
         let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();

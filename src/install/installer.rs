@@ -8,11 +8,13 @@ use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, SignaturePolicy};
 use crate::tokens::Tokens;
 use crate::web::HttpClient;
 use crate::{Event, InstallError};
+use pravo_model::proxy::ProxyRules;
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
 use pravo_provider::lock::{Lock, LockFile, Locked};
 use pravo_provider::package::{INSTALLED, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
+use reqwest::{NoProxy, Proxy};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -31,8 +33,6 @@ pub struct Options {
     pub environment: Vec<(OsString, OsString)>,
     /// The value of `TF_PLUGIN_CACHE_DIR`, a directory that several roots share their plugins in.
     pub cache: Option<PathBuf>,
-    /// The directory in which Terraform has installed the plugins of the same folder.
-    pub installed_by_terraform: Option<PathBuf>,
     /// The reader of the buckets that hold modules.
     pub buckets: Option<Arc<dyn Buckets>>,
     /// True to choose versions again, whatever the lock file says.
@@ -55,13 +55,25 @@ impl Options {
             environment,
             cache: None,
             buckets: None,
-            installed_by_terraform: None,
             upgrade: false,
             is_lock_readonly: false,
             offline: false,
             pause: Duration::from_secs(1),
             roots: Vec::new(),
         }
+    }
+
+    /// Returns the proxy of the environment, if the HTTP client would misread its `NO_PROXY`.
+    pub(crate) fn proxy(&self) -> Option<Proxy> {
+        let rules = ProxyRules::read(|wanted| {
+            let (_, value) = self.environment.iter().find(|(name, _)| name == wanted)?;
+            value.to_str().map(str::to_owned)
+        })?;
+        let usual = NoProxy::from_string(&rules.exceptions(None));
+        let choose = move |url: &Url| {
+            rules.proxy_for(url.scheme(), url.host_str()?, url.port_or_known_default()?)
+        };
+        Some(Proxy::custom(choose).no_proxy(usual))
     }
 
     /// Returns the credentials that the environment and a CLI configuration give.
@@ -100,6 +112,10 @@ impl fmt::Display for PluginOrigin {
 pub struct Installer<'a> {
     pub(crate) options: Options,
     pub(crate) config: Config,
+    /// The directory in which Terraform keeps the plugins of the same folder.
+    terraform_plugins: Option<PathBuf>,
+    /// True if a bundled provider is taken without a look for its release.
+    prefers_bundled: bool,
     /// The lock file as it was found.
     before: Lock,
     pub(crate) lock: Lock,
@@ -119,7 +135,10 @@ impl<'a> Installer<'a> {
     ///
     /// # Errors
     /// Fails if the CLI configuration or the lock file is invalid.
-    pub fn new(options: Options, listener: &'a dyn Fn(Event<'_>)) -> Result<Self, InstallError> {
+    pub fn new(
+        mut options: Options,
+        listener: &'a dyn Fn(Event<'_>),
+    ) -> Result<Self, InstallError> {
         let mut config = config::load(&options.plugins.config)?;
         let mut variables = options.environment.iter();
         config.cache_without_lock |= variables.any(|(name, value)| {
@@ -129,6 +148,9 @@ impl<'a> Installer<'a> {
         });
         let before = Lock::read(&options.plugins.root, options.plugins.lock_file)?;
         Ok(Self {
+            // What lies there counts as installed only once its checksum is known to fit.
+            terraform_plugins: options.plugins.terraform_plugins.take(),
+            prefers_bundled: true,
             options,
             config,
             lock: before.clone(),
@@ -142,6 +164,40 @@ impl<'a> Installer<'a> {
         })
     }
 
+    /// Makes it install the releases of the bundled providers, as OpenTofu would. A bundled one then
+    /// serves only if its release is not locked and can't be had.
+    pub fn prefer_releases(&mut self) {
+        self.prefers_bundled = false;
+    }
+
+    /// Returns true if the lock file must stay as it is.
+    pub fn is_lock_readonly(&self) -> bool {
+        self.options.is_lock_readonly
+    }
+
+    /// Returns true if a provider can be used without an installation.
+    pub fn needs_no_package(&self, source: &str, constraint: &str) -> bool {
+        let (Ok(source), Ok(wanted)) = (Source::parse(source), Constraint::parse(constraint))
+        else {
+            return false;
+        };
+        let is_given =
+            given(&source, &self.config, &self.options.plugins).is_ok_and(|it| it.is_some());
+        is_given || self.has_bundled(&source, &wanted)
+    }
+
+    /// Returns true if the bundled plugin is what a command finds while the lock file lacks it.
+    fn has_bundled(&self, source: &Source, wanted: &Constraint) -> bool {
+        let local = on_machine(
+            source,
+            wanted,
+            &self.config,
+            &self.options.plugins,
+            &mut Vec::new(),
+        );
+        local.is_some_and(|it| it.origin == Origin::Bundled)
+    }
+
     /// Makes sure that the plugin of a provider is on this machine, in a version that meets the
     /// constraint (empty: any). Afterwards [`pravo_provider::find()`] finds it.
     ///
@@ -152,7 +208,12 @@ impl<'a> Installer<'a> {
         source: &str,
         constraint: &str,
     ) -> Result<PluginOrigin, InstallError> {
-        let source = Source::parse(source).map_err(FindError::Invalid)?;
+        let mut source = Source::parse(source).map_err(FindError::Invalid)?;
+        if !self.options.upgrade {
+            // The two public registries build their packages apart, so the locked checksums fit
+            // only one of them.
+            source = self.before.spelling(&source).clone();
+        }
         let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
         let plugins = &self.options.plugins;
         if given(&source, &self.config, plugins)?.is_some() {
@@ -167,24 +228,43 @@ impl<'a> Installer<'a> {
         }
         let fixed = self.before.get(&source).filter(|_| !self.options.upgrade);
         let fixed = fixed.map(|locked| locked.version.clone());
-        if let Some(version) = fixed.as_ref().filter(|version| !wanted.allows(version)) {
+        if let Some(version) = fixed
+            .as_ref()
+            .filter(|version| !wanted.allows_locked(version))
+        {
             return Err(self.conflict_with_lock(&source, version, constraint));
         }
-        let nobody = &mut Vec::new();
-        let local = on_machine(&source, &wanted, &self.config, plugins, nobody);
-        if fixed.is_none() && local.is_some_and(|local| local.origin == Origin::Bundled) {
+
+        let has_bundled = fixed.is_none() && self.has_bundled(&source, &wanted);
+        if has_bundled && (self.prefers_bundled || source.namespace == "builtin") {
             let mut lock = self.lock.clone();
             lock.retain(|other| !other.same(&source));
             self.write(lock)?;
             return Ok(PluginOrigin::Found);
         }
-        let (taken, locked) = self.provide(&source, &wanted, fixed)?;
-        self.record(&source, wanted, locked)?;
-        if self.options.plugins.lock_file == LockFile::Shared {
-            self.link_if_mirrored(&source)?;
+
+        // A locked release is never swapped: other code would then make the team's passwords.
+        let may_fall_back = has_bundled && self.before.get(&source).is_none();
+        if may_fall_back && self.options.is_lock_readonly {
+            return Ok(self.use_bundled(&source, "the lock file lacks it and is read-only"));
         }
+        let (taken, locked) = match self.provide(&source, &wanted, fixed) {
+            Err(InstallError::NotFound(_)) if may_fall_back => {
+                return Ok(self.use_bundled(&source, "no registry or mirror has supplied it"));
+            }
+            provided => provided?,
+        };
+
+        self.record(&source, wanted, locked)?;
+        self.put_into_folder(&source)?;
         self.done.insert(source, taken);
         Ok(taken)
+    }
+
+    fn use_bundled(&self, source: &Source, reason: &str) -> PluginOrigin {
+        let text = format!("pravo uses its bundled provider for {source}, because {reason}");
+        self.emit(Event::Warning(&text));
+        PluginOrigin::Found
     }
 
     /// Returns the error for a locked version that a constraint does not allow.
@@ -204,19 +284,26 @@ impl<'a> Installer<'a> {
         })
     }
 
-    /// Links a package that lies in a mirror into the root, as OpenTofu does. Terragrunt names its
-    /// mirror only to `init`.
-    fn link_if_mirrored(&self, source: &Source) -> Result<(), InstallError> {
+    /// Gives a Terraform folder an installed package in both its directories, since pipelines hand
+    /// on or cache either. One in a mirror is linked, because Terragrunt names that only to `init`.
+    fn put_into_folder(&self, source: &Source) -> Result<(), InstallError> {
+        let (Some(theirs), Some(Locked { version, .. })) =
+            (&self.terraform_plugins, self.lock.get(source))
+        else {
+            return Ok(());
+        };
+
         let found = find(&source.to_string(), "", &self.options.plugins)?;
-        if let (Origin::Mirror, Some(package), Some(locked)) =
-            (found.origin, &found.package, self.lock.get(source))
-        {
-            let link = self
-                .plugin_dir()?
-                .link(&package.directory, source, &locked.version);
-            link.map_err(|error| InstallError::file(&package.directory, error))?;
-        }
-        Ok(())
+        let Some(package) = &found.package else {
+            return Ok(());
+        };
+        let plugin_dir = self.plugin_dir()?;
+        let own = match found.origin {
+            Origin::Mirror => plugin_dir.link(&package.directory, source, version),
+            _ => Ok(package.directory.clone()),
+        };
+        let shared = own.and_then(|own| plugin_dir.share(&own, theirs, source, version));
+        shared.map_err(|error| InstallError::file(theirs, error))
     }
 
     /// Ends with a lock file that holds these providers alone, each with what the specification
@@ -234,7 +321,7 @@ impl<'a> Installer<'a> {
                     constraint,
                     ..locked.clone()
                 };
-                lock.set(&source, locked);
+                lock.set(self.lock.spelling(&source), locked);
             }
         }
         self.write(lock)
@@ -253,14 +340,19 @@ impl<'a> Installer<'a> {
         let is_locked = fixed.is_some();
         let version = fixed.or_else(|| self.newest(source, wanted, &mut answers));
         let nowhere = |answers: SearchResults| {
-            InstallError::nowhere(source, &wanted.to_string(), &answers.looked)
+            if answers.missed.is_empty() {
+                InstallError::nowhere(source, &wanted.to_string(), &answers.looked)
+            } else {
+                InstallError::unreachable(source, &answers.missed, &answers.looked)
+            }
         };
         let Some(version) = version else {
             return Err(nowhere(answers));
         };
         // The checksums that a package of this version has to have one of.
         let before = self.before.get(source);
-        let before = before.filter(|locked| locked.version == version);
+        let before =
+            before.filter(|it| it.version == version && self.before.spelling(source) == source);
         let locked = before.map_or_else(BTreeSet::new, |locked| locked.hashes.clone());
         let result = |taken, hashes| {
             let (version, constraint) = (version.clone(), wanted.clone());
@@ -275,7 +367,7 @@ impl<'a> Installer<'a> {
             return result(taken, [sum].into());
         }
         let Some((location, taken, found)) = self.package(source, &version, &mut answers) else {
-            return Err(if is_locked {
+            return Err(if is_locked && answers.missed.is_empty() {
                 InstallError::locked_nowhere(source, &version, &answers.looked)
             } else {
                 nowhere(answers)
@@ -314,7 +406,7 @@ impl<'a> Installer<'a> {
         if let Some(sum) = package.and_then(|package| known(&package.directory)) {
             return Ok(Some((PluginOrigin::Found, sum)));
         }
-        if let Some(directory) = &self.options.installed_by_terraform {
+        if let Some(directory) = &self.terraform_plugins {
             let package = PluginDir::location(directory, source, version);
             if let Some(sum) = known(&package) {
                 let copy = self.plugin_dir()?.copy(&package, source, version);
@@ -366,6 +458,15 @@ impl<'a> Installer<'a> {
         }
         let plugins = &self.options.plugins;
         let path = PathBuf::from(plugins.lock_file.name());
+
+        // OpenTofu leaves its file alone if only a constraint has changed.
+        let is_as_before =
+            lock.has_same_packages(&self.before) && lock.has_same_packages(&self.lock);
+        if plugins.lock_file == LockFile::Shared && is_as_before {
+            self.lock = lock;
+            return Ok(());
+        }
+
         if !self.options.is_lock_readonly {
             let written = plugins.lock_file.write(&plugins.root, &lock);
             written.map_err(|error| InstallError::file(&path, error))?;
@@ -404,12 +505,7 @@ impl<'a> Installer<'a> {
             return Ok(web);
         }
         let tokens = self.options.tokens(&self.config);
-        let web = HttpClient::new(
-            tokens,
-            self.options.pause,
-            &self.options.roots,
-            self.listener,
-        );
+        let web = HttpClient::new(tokens, &self.options, self.listener);
         let web = web.map_err(SourceError::Unasked)?;
         Ok(self.web.get_or_init(|| web))
     }

@@ -43,6 +43,9 @@ pub struct ModuleRequest<'a> {
     pub version: Option<&'a str>,
 }
 
+/// Returns the host for an address that has none. It may have to ask the state.
+pub type DefaultRegistry<'a> = &'a dyn Fn() -> &'static str;
+
 /// The modules of a root.
 pub struct Modules {
     root: PathBuf,
@@ -148,7 +151,28 @@ impl Modules {
         installer: &Installer<'_>,
         wanted: ModuleRequest<'_>,
     ) -> Result<String, InstallError> {
-        let request = Request::parse(wanted)?;
+        self.install_from(installer, wanted, &|| pravo_provider::find::DEFAULT_HOST)
+    }
+
+    /// Returns true if a module of the root comes from a registry. Only those have versions.
+    pub fn use_a_registry(&self) -> bool {
+        self.lock.values().any(|pin| pin.version.is_some())
+    }
+
+    /// Like [`Modules::install`], with another registry for an address without a host.
+    ///
+    /// # Errors
+    /// See [`Modules::install`].
+    pub fn install_from(
+        &mut self,
+        installer: &Installer<'_>,
+        wanted: ModuleRequest<'_>,
+        registry: DefaultRegistry<'_>,
+    ) -> Result<String, InstallError> {
+        let request = Request {
+            source: Source::parse_for(wanted.source, registry).map_err(InstallError::Invalid)?,
+            ..Request::parse(wanted)?
+        };
         let upgrades = installer.options.upgrade;
         let locked = self.pin_for(&request).filter(|_| !upgrades).cloned();
         let mut pin = locked.unwrap_or_else(|| Pin {

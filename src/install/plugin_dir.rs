@@ -1,11 +1,11 @@
 //! The directory of installed plugins below a root. Whatever appears there appears whole: it is
 //! made in a directory beside it and then renamed.
 
-use pravo_provider::package::{INSTALLED, checksum, platform};
+use pravo_provider::package::{INSTALLED, checksum, executable, platform};
 use pravo_provider::{Source, Version};
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
@@ -97,7 +97,7 @@ impl PluginDir {
             replace(&location, package.path(), &self.staging(shared)?)?;
         }
         match shared {
-            Some(_) => self.link(&location, source, version),
+            Some(_) => self.link(&location, source, version).map(drop),
             None => Ok(()),
         }
     }
@@ -120,21 +120,47 @@ impl PluginDir {
         )
     }
 
-    /// Installs a package by a link to where it lies.
+    /// Installs a package by a link to where it lies. Returns the path of the link.
     pub(crate) fn link(
         &self,
         package: &Path,
         source: &Source,
         version: &Version,
-    ) -> io::Result<()> {
+    ) -> io::Result<PathBuf> {
         let staging = self.staging(None)?;
         let link = staging.path().join("new");
-        std::os::unix::fs::symlink(fs::canonicalize(package)?, &link)?;
-        replace(
-            &Self::location(&self.directory, source, version),
-            &link,
-            &staging,
-        )
+        symlink(fs::canonicalize(package)?, &link)?;
+
+        let location = Self::location(&self.directory, source, version);
+        replace(&location, &link, &staging)?;
+        Ok(location)
+    }
+
+    /// Puts an installed package into Terraform's directory too, unless that has the same files.
+    pub(crate) fn share(
+        &self,
+        package: &Path,
+        theirs: &Path,
+        source: &Source,
+        version: &Version,
+    ) -> io::Result<()> {
+        let location = Self::location(theirs, source, version);
+        let inode = |package: &Path| {
+            let file = executable(package, &source.kind)?.metadata().ok()?;
+            Some((file.dev(), file.ino()))
+        };
+        if inode(&location) == inode(package) {
+            return Ok(());
+        }
+
+        fs::create_dir_all(theirs)?;
+        let staging = self.staging(Some(theirs))?;
+        let new = staging.path().join("new");
+        match fs::read_link(package) {
+            Ok(target) => symlink(target, &new)?,
+            Err(_) => copy_files(package, &new)?,
+        }
+        replace(&location, &new, &staging)
     }
 }
 

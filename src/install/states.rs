@@ -86,7 +86,7 @@ struct Client {
 
 impl Client {
     fn new(options: &Options, tokens: Tokens) -> Result<Self, ServerError> {
-        let web = HttpClient::new(tokens, options.pause, &options.roots, &|_| {});
+        let web = HttpClient::new(tokens, options, &|_| {});
         Ok(Self {
             web: web.map_err(ServerError::Failed)?,
             is_offline: options.offline,

@@ -132,8 +132,7 @@ impl<'a> HttpClient<'a> {
     /// Fails if the system has no usable certificates.
     pub(crate) fn new(
         tokens: Tokens,
-        pause: Duration,
-        roots: &[Vec<u8>],
+        options: &crate::Options,
         listener: &'a dyn Fn(Event<'_>),
     ) -> Result<Self, String> {
         let wrong = |error: reqwest::Error| format!("could not connect: {}", innermost(&error));
@@ -142,14 +141,17 @@ impl<'a> HttpClient<'a> {
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(SILENCE)
             .timeout(SILENCE);
-        for root in roots {
+        if let Some(proxy) = options.proxy() {
+            builder = builder.proxy(proxy);
+        }
+        for root in &options.roots {
             let certificate = reqwest::Certificate::from_der(root).map_err(wrong)?;
             builder = builder.tls_certs_merge([certificate]);
         }
         Ok(Self {
             client: builder.build().map_err(wrong)?,
             tokens,
-            pause,
+            pause: options.pause,
             listener,
         })
     }

@@ -33,6 +33,7 @@ pub mod number;
 pub mod output;
 pub mod path;
 pub mod policy;
+pub mod proxy;
 pub mod record;
 pub mod results;
 pub mod schema;

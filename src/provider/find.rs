@@ -44,6 +44,9 @@ pub struct Options {
     pub reattach: Option<String>,
     /// The root of the specification, which holds the lock file and the installed plugins.
     pub root: PathBuf,
+    /// In a Terraform folder, the directory in which Terraform keeps the plugins. A pipeline may
+    /// hand on only that one.
+    pub terraform_plugins: Option<PathBuf>,
     /// The file that locks the providers.
     pub lock_file: LockFile,
     /// The directory in which the checksums of packages are cached.
@@ -229,7 +232,7 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
     let lock = Lock::read(&options.root, options.lock_file)?;
     let mut looked = Vec::new();
     let found = match lock.get(&source) {
-        Some(locked) if !wanted.allows(&locked.version) => {
+        Some(locked) if !wanted.allows_locked(&locked.version) => {
             return Err(FindError::Locked {
                 file: options.lock_file,
                 source: source.into(),
@@ -238,7 +241,19 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
                 upgrade: options.commands.quote("init -upgrade"),
             });
         }
-        Some(locked) => chosen(&source, locked, &config, options, &mut looked),
+        Some(locked) => {
+            let found = chosen(
+                lock.spelling(&source),
+                locked,
+                &config,
+                options,
+                &mut looked,
+            );
+            found.map(|it| Located {
+                source: source.clone(),
+                ..it
+            })
+        }
         None => on_machine(&source, &wanted, &config, options, &mut looked),
     };
     found.ok_or(FindError::Nowhere { source, looked })
@@ -313,7 +328,8 @@ fn chosen(
 ) -> Option<Located> {
     let version = &locked.version;
     let installed = options.root.join(INSTALLED);
-    let mut seen = package::unpacked(&installed, source, &platform()).into_iter();
+    let directories = std::iter::once(&installed).chain(&options.terraform_plugins);
+    let mut seen = directories.flat_map(|it| package::unpacked(it, source, &platform()));
     let mut located = match seen.find(|(seen, _)| seen == version) {
         Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {

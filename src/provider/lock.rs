@@ -108,6 +108,16 @@ impl Lock {
         self.0.len() == other.0.len() && self.0.iter().all(is_in_other)
     }
 
+    /// Returns true if both differ at most in their constraints.
+    pub fn has_same_packages(&self, other: &Self) -> bool {
+        let [own, theirs] = [self, other].map(|lock| {
+            lock.0
+                .iter()
+                .map(|(source, it)| (source, &it.version, &it.hashes))
+        });
+        own.eq(theirs)
+    }
+
     /// Parses a lock file.
     ///
     /// # Errors
@@ -152,9 +162,12 @@ impl Lock {
             .unwrap_or(source)
     }
 
-    /// Locks a provider. The same version keeps the checksums that it had.
+    /// Locks a provider. The same version from the same host keeps the checksums that it had.
     pub fn set(&mut self, source: &Source, mut locked: Locked) {
-        let old = self.get(source).filter(|old| old.version == locked.version);
+        let old = self
+            .0
+            .get(source)
+            .filter(|old| old.version == locked.version);
         locked
             .hashes
             .extend(old.iter().flat_map(|old| old.hashes.clone()));

@@ -92,6 +92,11 @@ impl Called {
                 .versions
                 .extend(version.clone());
         }
+        for (name, required) in &text.required_providers {
+            if let Some(written) = &required.with_host {
+                all.entry(text.source_of(name)).or_default().with_host = Some(written.clone());
+            }
+        }
 
         for (import, target) in text.undeclared_imports() {
             let source = text.source_of(&import.provider_for(target).name.provider);

@@ -165,6 +165,8 @@ pub struct RemoteModule {
 /// The requirements of all modules for one provider.
 #[derive(Clone, Debug, Default)]
 pub struct Requirement {
+    /// Its source, if a module writes that with a host. It is then installed from there.
+    pub with_host: Option<String>,
     /// The constraints on its version.
     pub versions: BTreeSet<String>,
     /// The types of resources and data sources that are used.

@@ -17,7 +17,7 @@ mod suites;
 mod world;
 
 use case::Case;
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -65,8 +65,14 @@ fn recordings() -> Vec<Trial> {
 }
 
 fn case_trial(group: &str, case: &Case, test: fn(&Case)) -> Trial {
+    let name = format!("{group}::{}", case.name());
+    if case.name() == "each-odd-keys" && !cfg!(target_os = "linux") {
+        let skipped = Completion::ignored_with("needs a disk that tells Web from web");
+        return Trial::ignorable_test(format!("conformance::{name}"), move || Ok(skipped));
+    }
+
     let case = case.clone();
-    trial(&format!("{group}::{}", case.name()), move || test(&case))
+    trial(&name, move || test(&case))
 }
 
 /// Makes a test of a function that panics when it fails.

@@ -1,5 +1,8 @@
 //! `pravo init` with a mirror on this machine: what it installs serves later commands without it.
 
+mod lock_file;
+mod script;
+
 use crate::world::{PRAVO, World, text};
 use std::fs;
 use std::io::{BufRead, BufReader, Cursor, Write};

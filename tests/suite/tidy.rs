@@ -589,3 +589,42 @@ fn every_test_of_cue_is_in_its_suite() {
     let lost = files("rs").into_iter().filter(is_lost);
     none(lost.map(|path| path.display().to_string()).collect());
 }
+
+#[test]
+fn tests_use_no_program_that_differs_on_macos() {
+    const INSTEAD: [(&str, &str); 9] = [
+        ("sed -i ", "edit"),
+        ("timeout ", "within"),
+        ("wc -l", "grep -c ''"),
+        ("stat -c", "ls -l"),
+        ("touch -d", "touch -t"),
+        ("grep -P", "grep -E"),
+        ("sha256sum", "cmp"),
+        ("readlink -f", "pwd -P"),
+        ("/dev/full", "a script in tests/commands/linux"),
+    ];
+
+    let mut paths = [files("txtar"), files("rs"), files("md")].concat();
+    paths.retain(|it| is_test(it) || it.starts_with(root().join("docs")));
+    paths.retain(|it| {
+        !it.ends_with(file!()) && !it.starts_with(root().join("tests/commands/linux"))
+    });
+
+    let mut faults = Vec::new();
+    for path in paths {
+        let text = text(&path);
+        for (program, better) in INSTEAD {
+            let starts_command = |(at, _): (usize, _)| {
+                let is_setting = text[at + program.len()..].trim_start().starts_with('=');
+                text[..at]
+                    .trim_end_matches(' ')
+                    .ends_with(['$', ';', '|', '&', '>', '"', '\n'])
+                    && !is_setting
+            };
+            if text.match_indices(program).any(starts_command) {
+                faults.push(format!("{}: for {program:?}, use {better}", path.display()));
+            }
+        }
+    }
+    none(faults);
+}

@@ -62,10 +62,11 @@ impl World {
         let mut command = Command::new(program);
         let path = std::env::var("PATH").unwrap_or_default();
         let bin = Path::new(PRAVO).parent().unwrap();
+        let helpers = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/bin");
         command
             .current_dir(&self.dir)
             .env_clear()
-            .env("PATH", format!("{}:{path}", bin.display()))
+            .env("PATH", format!("{}:{helpers}:{path}", bin.display()))
             .env("HOME", &self.dir)
             .env("USER", "tester")
             .env("LANG", "C.UTF-8")

@@ -2,8 +2,10 @@
 
 use crate::failure::{Cause, Failure, describe, in_time};
 use crate::secrets::Secrets;
+use aws_types::os_shim_internal::Env;
 use bytes::Bytes;
 use http::{Request, Response};
+use pravo_model::proxy::ProxyRules;
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder};
 use serde::Deserialize;
@@ -34,7 +36,15 @@ pub(super) struct Token {
 
 impl Web {
     pub(super) fn new(secrets: Secrets) -> Result<Self, Failure> {
-        Self::build(Client::builder(), secrets)
+        let mut builder = Client::builder();
+        if let Some(rules) = ProxyRules::read(|name| Env::real().get(name).ok()) {
+            let usual = reqwest::NoProxy::from_string(&rules.exceptions(None));
+            let proxy = reqwest::Proxy::custom(move |url| {
+                rules.proxy_for(url.scheme(), url.host_str()?, url.port_or_known_default()?)
+            });
+            builder = builder.proxy(proxy.no_proxy(usual));
+        }
+        Self::build(builder, secrets)
     }
 
     /// Returns a client for the metadata service of this machine, which must not go through a

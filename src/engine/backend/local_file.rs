@@ -5,6 +5,7 @@
 //! directory.
 
 use crate::error::Error;
+use crate::invocation::write;
 use crate::storage::Storage;
 use pravo_spec::terraform::Tfstate;
 use serde::de::IgnoredAny;
@@ -74,6 +75,18 @@ pub(crate) fn read(
         });
     }
     Ok(bytes)
+}
+
+/// Copies the file to where Terraform keeps its own backup, unless it is absent or empty.
+pub(crate) fn back_up(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
+    match read(storage, place)?.filter(|it| !it.is_empty()) {
+        Some(bytes) => write(
+            &real_path(storage, place).with_added_extension("backup"),
+            &bytes,
+            0o600,
+        ),
+        None => Ok(()),
+    }
 }
 
 /// Writes a text if the file has the `old` bytes, and returns false otherwise. The caller holds the

@@ -121,6 +121,8 @@ pub(crate) struct FolderFacts {
     pub(crate) server: OnceLock<Option<CloudWorkspaces>>,
     /// True once a server that the team may have left has failed to answer.
     pub(crate) is_old_server_down: AtomicBool,
+    /// True once the operation has begun to change the state.
+    pub(crate) has_begun_changes: AtomicBool,
     /// True if OpenTofu would encrypt the state.
     pub(crate) is_encrypted: OnceLock<bool>,
     /// The texts of the state files that were decrypted, by the digests of those files.

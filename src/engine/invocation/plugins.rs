@@ -28,6 +28,12 @@ pub(crate) fn places(invocation: &Invocation) -> Places {
         bundled: bundled.collect(),
         reattach: platform.variable("TF_REATTACH_PROVIDERS"),
         root: invocation.root.clone(),
+        terraform_plugins: invocation.is_folder().then(|| {
+            invocation
+                .root
+                .join(invocation.data_directory())
+                .join("providers")
+        }),
         lock_file: lock_file(invocation),
         commands: invocation.commands(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),

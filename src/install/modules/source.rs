@@ -1,8 +1,10 @@
 //! Parses the `source` of a module.
 
+use super::DefaultRegistry;
 use crate::archive::plain_name;
 use pravo_model::meta::Cloud;
 use pravo_provider::Source as Provider;
+use pravo_provider::find::DEFAULT_HOST;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -37,6 +39,11 @@ pub(super) enum Package {
 impl Source {
     /// No error quotes the text, which may hold a password.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
+        Self::parse_for(text, &|| DEFAULT_HOST)
+    }
+
+    /// Like [`Source::parse`]. `registry` is asked only for an address that leaves out its host.
+    pub(super) fn parse_for(text: &str, registry: DefaultRegistry<'_>) -> Result<Self, String> {
         let (forced, text) = match text.split_once("::") {
             Some((kind, rest)) if kind.chars().all(|c| c.is_ascii_alphanumeric()) => {
                 (Some(kind), rest)
@@ -79,7 +86,7 @@ impl Source {
                     && [namespace, name, system].iter().all(|it| is_name(it)) =>
             {
                 Package::Registry {
-                    host: provider_of(host.first().copied())?.host,
+                    host: provider_of(host.first().copied().unwrap_or_else(|| registry()))?.host,
                     path: format!("{namespace}/{name}/{system}"),
                 }
             }
@@ -142,9 +149,7 @@ impl Source {
             return self.normal_form() == other.normal_form();
         };
 
-        let providers = provider_of(Some(host))
-            .ok()
-            .zip(provider_of(Some(other_host)).ok());
+        let providers = provider_of(host).ok().zip(provider_of(other_host).ok());
         providers.is_some_and(|(one, other)| one.same(&other))
             && path.eq_ignore_ascii_case(other_path)
             && self.subdirectory == other.subdirectory
@@ -193,9 +198,9 @@ fn s3_url(host: &str, path: &str) -> String {
 }
 
 /// Returns some provider on a host, since hosts mean the same for modules as they do for providers.
-fn provider_of(host: Option<&str>) -> Result<Provider, String> {
-    let text = host.map_or_else(|| "any".to_owned(), |host| format!("{host}/any/any"));
-    Provider::parse(&text).map_err(|_| "the host in the source is not valid".to_owned())
+fn provider_of(host: &str) -> Result<Provider, String> {
+    Provider::parse(&format!("{host}/any/any"))
+        .map_err(|_| "the host in the source is not valid".to_owned())
 }
 
 fn is_name(text: &str) -> bool {

@@ -48,6 +48,9 @@ pub struct TfstateSync {
     /// The value of `publish_tfstate` in the last apply that had that setting.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub publishes: bool,
+    /// True if the state began beside a local file, and no apply has had `publish_tfstate` since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub publishes_by_default: bool,
     /// The versions of the state file that pravo has written since the import.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub published: Option<PublishedVersions>,

@@ -197,6 +197,12 @@ impl Constraint {
         (version.pre.is_empty() || self.0.iter().any(named))
             && self.0.iter().all(|term| term.allows(version))
     }
+
+    /// Like [`Constraint::allows`], for a version that was chosen already. An empty constraint then
+    /// allows a pre-release too.
+    pub fn allows_locked(&self, version: &Version) -> bool {
+        self.0.is_empty() || self.allows(version)
+    }
 }
 
 impl Term {

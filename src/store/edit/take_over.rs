@@ -3,7 +3,7 @@
 
 use super::Edit;
 use crate::locks::LOCKS;
-use crate::{Error, LockError, Locker, NEWEST, POLICIES, State};
+use crate::{Error, LockError, Locker, META, NEWEST, POLICIES, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
@@ -48,6 +48,29 @@ impl State {
             .await
     }
 
+    /// Fails if the backend ignores letter case, and two addresses differ in nothing else.
+    async fn refuse_collisions(
+        &self,
+        mut addresses: impl Iterator<Item = &Address>,
+    ) -> Result<(), Error> {
+        let mut seen = BTreeMap::new();
+        let pair =
+            addresses.find_map(|it| Some((seen.insert(it.as_str().to_ascii_lowercase(), it)?, it)));
+        let Some((kept, wanted)) = pair else {
+            return Ok(());
+        };
+
+        // A seal takes the metadata under this name for a damaged object.
+        match self.objects().get(&META.to_uppercase()).await {
+            Ok(None) => Ok(()),
+            Err(error) if !error.is_damage() => Err(error),
+            _ => Err(Error::Collision {
+                kept: kept.clone(),
+                wanted: wanted.clone(),
+            }),
+        }
+    }
+
     /// Copies the policies, the locks and the mark of the newest job to a state in memory. A plan
     /// that is made there then sees all that its apply will find after the import.
     ///
@@ -84,6 +107,8 @@ impl Locker {
         file: TakenOver<'_>,
         is_due: impl Fn(&TfstateSync) -> bool,
     ) -> Result<bool, LockError> {
+        self.state().refuse_collisions(file.records.keys()).await?;
+
         let lock = Address::from_steps(&[Step::Field("$tfstate".to_owned())]);
         let txn = TransactionId::make(self.clock.as_ref());
         let mut edit = Edit::hold(self, &[lock.clone()].into(), txn.clone(), TIMEOUT).await?;
@@ -96,6 +121,7 @@ impl Locker {
                     workspace: sync.workspace.clone(),
                     place: sync.place.clone(),
                     publishes: sync.publishes,
+                    publishes_by_default: sync.publishes_by_default,
                     dialect: file.dialect.or(sync.dialect),
                     tfstate: Some(TfstateVersion::default()),
                     ..TfstateSync::default()

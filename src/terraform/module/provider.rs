@@ -40,6 +40,8 @@ pub(crate) struct ProviderRef {
 #[derive(Clone, Default)]
 pub(crate) struct RequiredProvider {
     source: Option<String>,
+    /// The source as it is written, if that has a host.
+    pub(crate) with_host: Option<String>,
     /// Its entry, if that may name a source.
     pub(crate) span: Option<Span>,
     pub(crate) version: Option<String>,
@@ -149,9 +151,11 @@ impl RequiredProvider {
         }
 
         let mut body = argument.value.as_body()?;
+        let source = body.take_text("source")?;
         let required = Self {
             span: Some(argument.span.clone()),
-            source: body.take_text("source")?.map(|it| full_source(&it)),
+            source: source.as_deref().map(full_source),
+            with_host: source.filter(|it| it.split('/').count() == 3),
             version: body.take_text("version")?,
             aliases: body
                 .take_addresses("configuration_aliases")?

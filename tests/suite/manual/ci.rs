@@ -24,6 +24,7 @@ const SET_UP: &str = r#"
 git config --global user.name t; git config --global user.email t@example.com
 mkdir bin; printf '#!/bin/sh\ncp plan.md ../posted' | tee bin/gh > bin/curl; chmod +x bin/*
 cd repo; git init -qb main; printf one > infra/code; printf 'code.zip\nuploaded-*\n.terraform' > .gitignore
+mkdir ci; echo ": pravo is on the path already" > ci/install.sh
 pravo -C infra init; pravo -C infra apply -auto-approve
 git add -A; git commit -qm first
 "#;
@@ -103,7 +104,7 @@ impl Project {
         self.branch(
             &name,
             parent,
-            &format!("sed -i s/r{number}-old/{name}/ main.tf"),
+            &format!("edit s/r{number}-old/{name}/ main.tf"),
         );
         name
     }
@@ -136,7 +137,7 @@ impl Project {
         let number = branch.trim_start_matches('b');
         let script = format!(
             "rm -rf job-{branch}; git clone -q {depth} -b {branch} \"file://$PWD/repo\" job-{branch}
-            cd job-{branch}; git checkout -q --detach
+            cd job-{branch}; git checkout -q --detach; mkdir home
             export PATH=$HOME/bin:$PATH HOME=$PWD/home GITHUB_RUN_NUMBER={number} CI_PIPELINE_IID={number}
             {}",
             job.commands.join("\n")
@@ -222,7 +223,7 @@ fn apply_a_trunk(workflow: &str) {
     for number in 1..7 {
         commits.push(project.edit_resource(number, &commits[number - 1]));
     }
-    project.branch("b7", "b6", "sed -i s/b6/r6-old/ main.tf");
+    project.branch("b7", "b6", "edit s/b6/r6-old/ main.tf");
     commits.push("b7".to_owned());
 
     project.job(0, "plan", "b1");
@@ -283,8 +284,8 @@ fn many_roots_end_at_their_newest_commit() {
     project.job(0, "apply", "b0");
 
     // A pull request does not show what the trunk has applied since it branched off.
-    project.branch("request", "main", "sed -i s/r1-old/mine/ main.tf");
-    project.branch("b2", "main", "sed -i s/own-old/b2/ ../app/main.tf");
+    project.branch("request", "main", "edit s/r1-old/mine/ main.tf");
+    project.branch("b2", "main", "edit s/own-old/b2/ ../app/main.tf");
     project.shell(0, "git -C repo merge -q b2", &[]);
     project.job(0, "apply", "b2");
     project.job(0, "plan", "request");
@@ -296,7 +297,7 @@ fn many_roots_end_at_their_newest_commit() {
     let mut commits = vec!["b2".to_owned()];
     for number in 3..7 {
         let name = format!("b{number}");
-        let edit = format!("sed -i 's/\"r1-[a-z0-9]*/\"r1-{name}/' main.tf");
+        let edit = format!("edit 's/\"r1-[a-z0-9]*/\"r1-{name}/' main.tf");
         project.branch(&name, commits.last().unwrap(), &edit);
         commits.push(name);
     }
@@ -342,7 +343,7 @@ fn atlantis_applies_branches_that_are_behind() {
 fn apply_branches(workflow: &str, count: usize) {
     let project = Project::new(workflow);
     project.shell(0, SEAL, &[]);
-    project.branch("rival", "main", "sed -i s/r0-old/rival/ main.tf");
+    project.branch("rival", "main", "edit s/r0-old/rival/ main.tf");
     project.branch("code", "main", "printf two > code");
     let mut branches =
         Vec::from_iter((0..count).map(|number| project.edit_resource(number, "main")));

@@ -16,11 +16,12 @@ jobs:
   plan:
     if: github.event.action != 'labeled' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
     permissions: {contents: read, id-token: write, pull-requests: write}
     steps:
       - uses: actions/checkout@v7
         with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5
@@ -33,10 +34,13 @@ jobs:
   apply:
     if: github.event.label.name == 'apply' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
+    # The environment gives this job an OIDC subject of its own. Let APPLY_ROLE trust only that one.
+    environment: apply
     steps:
       - uses: actions/checkout@v7
         with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5
@@ -47,9 +51,10 @@ jobs:
   report:
     if: github.event_name == 'push'
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
     steps:
       - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5

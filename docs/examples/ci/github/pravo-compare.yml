@@ -9,9 +9,10 @@ jobs:
   compare:
     if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
     steps:
       - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: opentofu/setup-opentofu@v1
         with: {tofu_wrapper: false}
       - uses: aws-actions/configure-aws-credentials@v5

@@ -8,11 +8,12 @@ jobs:
   plan:
     if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
     permissions: {contents: read, id-token: write, pull-requests: write}
     steps:
       - uses: actions/checkout@v7
         with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: actions/cache@v5
         with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
       - uses: aws-actions/configure-aws-credentials@v5

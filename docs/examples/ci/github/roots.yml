@@ -9,10 +9,11 @@ permissions:
 jobs:
   apply:
     runs-on: ubuntu-latest
-    container: registry.example.com/tools/pravo
     steps:
       - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: aws-actions/configure-aws-credentials@v5
         with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
       - run: pravo init -all
-      - run: exec pravo apply -all -auto-approve -sequence "$GITHUB_RUN_NUMBER" -lock-timeout 1h
+      - run: exec pravo apply -all -auto-approve -sequence "$GITHUB_RUN_NUMBER" -lock-timeout 30m

@@ -1,10 +1,12 @@
 # Plans and applies each pull request from its branch. docs/guides/ci.md explains it.
 default:
-  image: registry.example.com/tools/pravo
+  image: buildpack-deps:stable-scm
   cache: {key: pravo, paths: [.cache/schemas, infra/.pravo/providers]}
   id_tokens:
     OIDC_TOKEN: {aud: sts.amazonaws.com}
   before_script:
+    - sh ci/install.sh -r "$PRAVO_REPOSITORY" -v "$PRAVO_VERSION" -d /usr/local/bin
+    - git config --global --add safe.directory "$PWD"
     - export AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$OIDC_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
     - export PRAVO_CACHE_DIR="$PWD/.cache"

@@ -1,10 +1,12 @@
 # Plans each merge request, and applies each merge. docs/guides/ci.md explains it.
 default:
-  image: registry.example.com/tools/pravo
+  image: buildpack-deps:stable-scm
   cache: {key: pravo, paths: [.cache/schemas, infra/.pravo/providers]}
   id_tokens:
     OIDC_TOKEN: {aud: sts.amazonaws.com}
   before_script:
+    - sh ci/install.sh -r "$PRAVO_REPOSITORY" -v "$PRAVO_VERSION" -d /usr/local/bin
+    - git config --global --add safe.directory "$PWD"
     - export AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$OIDC_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
     - export PRAVO_CACHE_DIR="$PWD/.cache"
@@ -28,4 +30,4 @@ apply:
   rules:
     - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:
-    - pravo -C infra apply -auto-approve -sequence "$CI_PIPELINE_IID" -lock-timeout 1h
+    - pravo -C infra apply -auto-approve -sequence "$CI_PIPELINE_IID" -lock-timeout 30m

@@ -15,6 +15,7 @@ use aws_smithy_runtime_api::client::http::{
 };
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 use pravo_model::BucketLocation;
+use pravo_model::proxy::{ProxyRules, exceptions};
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -105,7 +106,8 @@ impl Connections {
     }
 }
 
-/// Returns the proxy for the scheme of the store, if the settings say anything about proxies.
+/// Returns the proxy for the scheme of the store, if the settings say anything about proxies, or
+/// if the SDK would misread `NO_PROXY`.
 fn own_proxy(location: &BucketLocation, secrets: &Secrets) -> Result<Option<ProxyConfig>, String> {
     let settings = &location.settings;
     let is_plain = location
@@ -117,7 +119,9 @@ fn own_proxy(location: &BucketLocation, secrets: &Secrets) -> Result<Option<Prox
     } else {
         "https_proxy"
     };
-    if settings.get(name).or(settings.get("no_proxy")).is_none() {
+    if settings.get(name).or(settings.get("no_proxy")).is_none()
+        && ProxyRules::read(variable).is_none()
+    {
         return Ok(None);
     }
 
@@ -132,6 +136,14 @@ fn own_proxy(location: &BucketLocation, secrets: &Secrets) -> Result<Option<Prox
     };
     secrets.add(&url);
 
+    // The variables may leave out the scheme.
+    let lacks_scheme = settings.get(name).is_none() && !url.contains("://");
+    let url = if lacks_scheme {
+        format!("http://{url}")
+    } else {
+        url
+    };
+
     let proxy = if is_plain {
         ProxyConfig::http(&url)
     } else {
@@ -139,7 +151,16 @@ fn own_proxy(location: &BucketLocation, secrets: &Secrets) -> Result<Option<Prox
     };
     let proxy =
         proxy.map_err(|_| format!("{name}: want a URL that begins with http:// or https://"))?;
-    Ok(Some(proxy.no_proxy(text("no_proxy").unwrap_or_default())))
+
+    let endpoint = location
+        .endpoint
+        .as_deref()
+        .and_then(|it| url::Url::parse(it).ok());
+    let port = endpoint.map_or(Some(443), |it| it.port_or_known_default());
+    Ok(Some(proxy.no_proxy(exceptions(
+        &text("no_proxy").unwrap_or_default(),
+        port,
+    ))))
 }
 
 impl HttpClient for Connections {

@@ -58,13 +58,12 @@ pub(super) async fn provider(
     let mut source = match &location.web_identity {
         Some(role) => assumed(role, None, Some(web_token(location, profiles))),
         None => {
-            let advice = if profiles.uses_login() {
-                "run \"aws login\" again"
-            } else {
-                GENERAL_ADVICE
+            let advice = match profiles.login_command() {
+                Some(command) => format!("run {command:?} again"),
+                None => GENERAL_ADVICE.to_owned(),
             };
             let own = own_source(location, shared, profiles);
-            explained(own, profiles.problem.clone(), advice.to_owned())
+            explained(own, profiles.problem.clone(), advice)
         }
     };
     if let Some(role) = &location.assume_role {

@@ -58,7 +58,7 @@ impl Profiles {
             .map(|it| (EnvConfigFileKind::Credentials, it));
         let (mut files, mut problem) = (EnvConfigFiles::builder(), None);
         for (kind, path) in of_config.chain(of_credentials) {
-            files = match std::fs::read(path).map(|bytes| decoded(&bytes)) {
+            files = match std::fs::read(path).map(|bytes| for_sdk(&bytes)) {
                 Ok(Some(text)) => files.with_contents(kind, text),
                 Ok(None) => files.with_file(kind, path),
                 Err(error) => {
@@ -116,9 +116,12 @@ impl Profiles {
         from_directory(&self.directory, path)
     }
 
-    /// Returns true if the credentials of the profile come from `aws login`.
-    pub(super) fn uses_login(&self) -> bool {
-        self.inherited("login_session").is_some()
+    /// Returns the command that renews the credentials of the profile, if they come from a login.
+    pub(super) fn login_command(&self) -> Option<&'static str> {
+        if self.inherited("login_session").is_some() {
+            return Some("aws login");
+        }
+        self.inherited("sso_account_id").map(|_| "aws sso login")
     }
 
     /// Returns a setting of the selected profile, or else of those that it takes credentials from.
@@ -175,6 +178,32 @@ fn expand_home(path: String) -> String {
     }
 }
 
+/// Returns the text of a file, if the SDK would refuse it as it is.
+fn for_sdk(bytes: &[u8]) -> Option<String> {
+    let text = decoded(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes).into_owned());
+    let text = without_repeated_sso_settings(&text);
+    (text.as_bytes() != bytes).then_some(text)
+}
+
+/// Empties the lines in which a profile repeats the settings of its `sso_session`. Older releases
+/// of Terraform needed them, and the SDK takes them for a contradiction.
+fn without_repeated_sso_settings(text: &str) -> String {
+    fn name(line: &str) -> &str {
+        line.split('=').next().unwrap_or_default().trim()
+    }
+
+    let mut lines = Vec::from_iter(text.split_inclusive('\n'));
+    for section in lines.chunk_by_mut(|_, next| !next.trim_start().starts_with('[')) {
+        if section.iter().any(|it| name(it) == "sso_session") {
+            let repeated = section
+                .iter_mut()
+                .filter(|it| matches!(name(it), "sso_start_url" | "sso_region"));
+            repeated.for_each(|line| *line = "\n");
+        }
+    }
+    lines.concat()
+}
+
 /// Decodes a file that the SDK can't: one with a byte order mark, as programs on Windows write it,
 /// or one that is not UTF-8. Returns `None` for any other.
 fn decoded(bytes: &[u8]) -> Option<String> {
@@ -188,5 +217,22 @@ fn decoded(bytes: &[u8]) -> Option<String> {
         [0xfe, 0xff, rest @ ..] => Some(utf16(rest, u16::from_be_bytes)),
         _ if str::from_utf8(bytes).is_ok() => None,
         _ => Some(String::from_utf8_lossy(bytes).into_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::for_sdk;
+
+    #[test]
+    fn only_a_profile_with_a_session_loses_its_own_sso_settings() {
+        let others = "[sso-session a]\nsso_region = x\n[profile old]\nsso_region = x\n";
+        assert_eq!(for_sdk(others.as_bytes()), None);
+
+        let text = format!("[default]\nsso_region=x\nsso_session = a\n{others}");
+        assert_eq!(
+            for_sdk(text.as_bytes()),
+            Some(text.replace("sso_region=x", ""))
+        );
     }
 }

@@ -87,6 +87,7 @@ fn shown(answer: &StateAnswer) -> Vec<&str> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "macOS ignores SSL_CERT_FILE")]
 fn servers_show_their_certificates() {
     let trust = Trust::new();
     let place = tempfile::tempdir().unwrap();

@@ -11,6 +11,7 @@ use crate::cancel::CancelToken;
 use crate::error::Error;
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
+use std::sync::atomic::Ordering;
 
 impl Folder<'_> {
     /// Has to be called before pravo changes the objects or records of a folder. It checks that
@@ -47,6 +48,7 @@ impl Folder<'_> {
         let is_current = self.wait(state.change_sync(|sync| {
             sync.dialect.get_or_insert(dialect);
             sync.publishes = self.publish_setting().unwrap_or(sync.publishes);
+            sync.publishes_by_default &= self.publish_setting().is_none();
             sync.note_changes();
             sync.tfstate == opened.tfstate
         }))?;
@@ -54,6 +56,9 @@ impl Folder<'_> {
             return Err(outdated());
         }
 
+        self.folder_facts
+            .has_begun_changes
+            .store(true, Ordering::Relaxed);
         self.warn_of_outdated_file(backend, state);
         Ok(())
     }
@@ -64,7 +69,7 @@ impl Folder<'_> {
             Some(published) => !published.is_outdated,
             None => opened.tfstate.is_some() && !opened.has_changes,
         });
-        if was_current && !backend.is_published {
+        if was_current && !backend.is_published && !self.publishes_by_default(backend, state) {
             let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
                 format!(
                     ", or keep it current with publish_tfstate in {}",
@@ -90,6 +95,25 @@ impl Folder<'_> {
             && sync_of(state).is_some_and(|it| it.publishes)
             && self.refuse_to_publish(backend, state).is_ok();
         remembered
+    }
+
+    /// Returns true if a local file is kept current although no setting asks for that. A pipeline
+    /// may carry only that file to its next job, which would otherwise create everything again.
+    pub(crate) fn publishes_by_default(&self, backend: &Backend, state: &State) -> bool {
+        self.may_publish_by_default(backend)
+            && sync_of(state).is_none_or(|it| it.workspace.is_empty() || it.publishes_by_default)
+            && self.refuse_to_publish(backend, state).is_ok()
+    }
+
+    /// Returns the part of that answer for which the state need not be opened.
+    pub(crate) fn may_publish_by_default(&self, backend: &Backend) -> bool {
+        self.publish_setting().is_none()
+            && backend
+                .place
+                .tfstate
+                .as_ref()
+                .is_some_and(Tfstate::is_local)
+            && !backend.is_state_named
     }
 
     /// Takes Terraform's lock if the root publishes, and else checks that the lock is free.

@@ -12,9 +12,11 @@ use super::take_over::sync_of;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::write;
 use crate::tfstate::TfstateContents;
-use pravo_actors::plugins::{Lock, TERRAFORM_LOCK_FILE};
+use pravo_actors::plugins::{Lock, Source, TERRAFORM_LOCK_FILE};
 use pravo_model::meta::{Dialect, TfstateSync};
+use pravo_model::terraform::{TfstateVersion, full_source};
 use pravo_spec::Settings;
 use pravo_spec::terraform::SETTINGS_FILE;
 
@@ -151,6 +153,40 @@ impl Folder<'_> {
         self.locked().dialect_of(stamp.sources.values())
     }
 
+    /// Lets an exported file name Terraform's registry for each provider that a folder of OpenTofu's
+    /// takes from there. OpenTofu would otherwise look for it in its own.
+    pub(crate) fn add_written_hosts(&self, stamp: &mut TfstateVersion) {
+        let locked = self.locked();
+        for source in locked
+            .sources
+            .iter()
+            .filter(|it| locked.is_named_in_text(it))
+        {
+            stamp
+                .sources
+                .entry(full_source(source))
+                .or_insert_with(|| source.clone());
+        }
+    }
+
+    /// Keeps a provider from Terraform's registry, which the text has asked for, from making a
+    /// folder of OpenTofu's look like one of Terraform's. A `removed` block would then destroy.
+    pub(super) fn name_dialect_in_lock_file(&self, installed: &Source) -> Result<(), Error> {
+        let locked = self.locked();
+        let is_misleading = self.dialect() == Dialect::OpenTofu
+            && installed.host == Dialect::Terraform.registry()
+            && locked.sources.contains(&installed.to_string())
+            && !locked.is_of_opentofu;
+        if !is_misleading {
+            return Ok(());
+        }
+
+        let old =
+            pravo_spec::decode(self.read_optional(TERRAFORM_LOCK_FILE)?.unwrap_or_default()).text;
+        let text = format!("# This file is shared with \"tofu init\".\n{old}");
+        write(&self.root.join(TERRAFORM_LOCK_FILE), text.as_bytes(), 0o644)
+    }
+
     /// `pravo init` reports the errors of the lock file.
     fn locked(&self) -> Locked {
         let bytes = self.read_optional(TERRAFORM_LOCK_FILE).ok().flatten();
@@ -185,13 +221,14 @@ pub(crate) fn dialect_for_export(context: &Context, sync: &TfstateSync) -> Diale
 }
 
 impl Locked {
+    fn is_named_in_text(&self, source: &String) -> bool {
+        self.is_of_opentofu
+            && source.starts_with(Dialect::Terraform.registry())
+            && self.sources.contains(source)
+    }
+
     fn dialect_of<'a>(&self, sources: impl Iterator<Item = &'a String> + Clone) -> Option<Dialect> {
-        let is_named_in_text = |source: &String| {
-            self.is_of_opentofu
-                && source.starts_with(Dialect::Terraform.registry())
-                && self.sources.contains(source)
-        };
-        if sources.clone().any(is_named_in_text) {
+        if sources.clone().any(|it| self.is_named_in_text(it)) {
             return Some(Dialect::OpenTofu);
         }
         Dialect::of_sources(sources.map(String::as_str))

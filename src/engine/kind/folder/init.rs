@@ -1,32 +1,29 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! A backend is contacted only if it has changed.
+//! A backend is contacted only if it has changed, or if its state decides what to install.
+
+mod providers;
 
 use super::Folder;
 use super::installation::{FolderInstallation, wanted};
 use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
+use crate::init::{BackendChange, InitOptions, InitReport, InstalledProvider, emit, options};
 use crate::invocation::plugins::{lock_file, warn_of_missing_configuration};
 use crate::invocation::write;
-use crate::kind::StateAccess;
 use crate::project::Project;
-use crate::providers::installer_for;
 use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_actors::FoundProvider;
-use pravo_actors::plugins::{LOCK_FILE, Located, Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
+use pravo_actors::plugins::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
-use pravo_install::modules::Modules;
+use pravo_install::modules::{DefaultRegistry, Modules};
 use pravo_model::StateLocation;
-use pravo_model::hash::sha256_hex;
-use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
+use pravo_model::meta::Dialect;
 use pravo_spec::{Settings, modules};
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, RemoteModule, Requirement};
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self};
-use std::path::PathBuf;
+use std::collections::BTreeMap;
 
 /// The needs of some modules, by the source of each provider.
 type Requirements = BTreeMap<String, Requirement>;
@@ -69,14 +66,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     };
 
     let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
-    let mut options = options(&context.storage, arguments);
-    options.installed_by_terraform = Some(
-        context
-            .root
-            .join(context.data_directory())
-            .join("providers"),
-    );
-    let mut installer = Installer::new(options, &listener)?;
+    let mut installer = Installer::new(options(&context.storage, arguments), &listener)?;
     let (configuration, of_tests) = if arguments.keeps_modules {
         let installed = FolderInstallation::new(context);
         let of_tests =
@@ -86,40 +76,13 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         with_new_modules(context, arguments, &installer)?
     };
 
-    let mut requirements = configuration.requirements();
-    let mut providers = Vec::new();
-    for (source, requirement) in &requirements {
-        providers.push(install(
-            context,
-            &mut installer,
-            source,
-            requirement.constraint(),
-        )?);
-    }
-    for (source, requirement) in of_tests {
-        if requirements.contains_key(&source) {
-            continue;
-        }
-        match install(context, &mut installer, &source, requirement.constraint()) {
-            Ok(provider) => providers.push(provider),
-            Err(error) => context.warn(&format!(
-                "the tests need a provider that is not there: {error}"
-            )),
-        }
-        requirements.insert(source, requirement);
-    }
-    for source in recorded_providers(context)
-        .iter()
-        .filter(|it| !requirements.contains_key(*it))
-    {
-        match install(context, &mut installer, source, String::new()) {
-            Ok(provider) => providers.push(provider),
-            Err(error) => context.warn(&format!(
-                "the state holds resources of a provider that is not there: {error}"
-            )),
-        }
-    }
-
+    let providers = providers::install_all(
+        context,
+        arguments,
+        &mut installer,
+        configuration.requirements(),
+        of_tests,
+    )?;
     for (FoundProvider { located, .. }, _) in &providers {
         if let Some(theirs) = terraform_lock.get(&located.source)
             && theirs.version.to_string() != located.version
@@ -191,11 +154,16 @@ fn with_new_modules(
     installer: &Installer<'_>,
 ) -> Result<(Configuration, Requirements), Error> {
     let mut modules = Modules::read(&context.root, &context.data_directory())?;
+    let registry = || dialect_for_download(context, arguments).registry();
     let configuration = Folder::of(context)
         .read_root()?
-        .with_modules(&mut installing(&mut modules, installer))
+        .with_modules(&mut installing(&mut modules, installer, &registry))
         .map_err(Error::Specification)?;
-    let of_tests = test_requirements(context, arguments, &mut installing(&mut modules, installer));
+    let of_tests = test_requirements(
+        context,
+        arguments,
+        &mut installing(&mut modules, installer, &registry),
+    );
     modules.finish()?;
     Ok((configuration, of_tests))
 }
@@ -204,9 +172,10 @@ fn with_new_modules(
 fn installing(
     modules: &mut Modules,
     installer: &Installer<'_>,
+    registry: DefaultRegistry<'_>,
 ) -> impl FnMut(&RemoteModule) -> Result<String, String> {
     move |module| {
-        let directory = modules.install(installer, wanted(module));
+        let directory = modules.install_from(installer, wanted(module), registry);
         directory.map_err(|error| error.to_string())
     }
 }
@@ -235,7 +204,10 @@ pub(crate) fn install_called(
 
     let mut requirements = Vec::new();
     for source in sources {
-        let configuration = loader.read(source, &mut installing(&mut modules, installer))?;
+        let configuration = loader.read(
+            source,
+            &mut installing(&mut modules, installer, &|| Dialect::OpenTofu.registry()),
+        )?;
         for warning in super::version_warnings(&configuration) {
             context.report(warning);
         }
@@ -255,66 +227,6 @@ fn read_terraform_lock(context: &Context) -> Result<Lock, Error> {
     Ok(lock)
 }
 
-/// Installs a provider and stores its schema. Returns it with the place that it was taken from.
-fn install(
-    context: &Context,
-    installer: &mut Installer<'_>,
-    source: &str,
-    constraint: String,
-) -> Result<(FoundProvider, String), Error> {
-    // The two public registries build their packages apart, so the locked checksums fit only one of
-    // them.
-    let lock = read_lock(context)?;
-    let spelt = Source::parse(&Folder::of(context).dialect().spell(source))?;
-    let taken = installer.install(&lock.spelling(&spelt).to_string(), &constraint)?;
-    let found = store_schema(context, source, constraint)?;
-    let origin = origin(taken, &found);
-    Ok((found, origin))
-}
-
-/// Stores the schema of an installed provider in the root. Its plugin is started only if no package
-/// with the same checksum has given the schema on this machine before.
-fn store_schema(
-    context: &Context,
-    source: &str,
-    constraint: String,
-) -> Result<FoundProvider, Error> {
-    let mut plugins = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]));
-    let own = schema_path(&context.schema_directory(), source)?;
-    let shared = shared_schema(context, &plugins.locate(source)?);
-
-    if let Some(bytes) = shared.as_ref().and_then(|path| fs::read(path).ok())
-        && read_schema_of(&bytes[..], &BTreeSet::new()).is_ok()
-    {
-        write(&own, &bytes, 0o644)?;
-        plugins.types = Some(BTreeSet::new());
-        return Ok(plugins.one(source)?);
-    }
-
-    let found = plugins.ask_schema(source)?;
-    let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
-    let bytes = stored_schema(source, version, &found.installed.schema)?;
-    write(&own, &bytes, 0o644)?;
-    if let Some(path) = shared {
-        // A cache that can't be written only costs time.
-        write(&path, &bytes, 0o644).ok();
-    }
-    Ok(found)
-}
-
-/// Returns the file in which this machine caches the schema of a package.
-fn shared_schema(context: &Context, plugin: &Located) -> Option<PathBuf> {
-    let key = format!(
-        "{} {} {} {}",
-        env!("CARGO_PKG_VERSION"),
-        plugin.source,
-        plugin.version,
-        plugin.package.as_ref()?.checksum().ok()?
-    );
-    let directory = context.platform.cache_dir()?.join("schemas");
-    Some(directory.join(sha256_hex(key.as_bytes())))
-}
-
 /// Returns the settings of a folder if both its states are on this machine.
 fn local_settings(context: &Context) -> Option<Settings> {
     let settings = context.settings().ok()?;
@@ -324,19 +236,19 @@ fn local_settings(context: &Context) -> Option<Settings> {
     is_local.then_some(settings)
 }
 
-/// Returns the providers of the records in a local state, which are needed to destroy their
-/// objects. The commands that need the state report its errors.
-fn recorded_providers(context: &Context) -> BTreeSet<String> {
-    let read = || {
-        let settings = local_settings(context)?;
-        let opened = context.open_root(&settings, StateAccess::Show, None).ok()?;
-        let records = context.wait(opened.state.records()).ok()?;
-        Some(
-            records
-                .values()
-                .map(|it| it.origin.provider.to_string())
-                .collect(),
-        )
-    };
-    read().unwrap_or_default()
+/// Returns the dialect, which says from which registry a package comes. A remote state is asked for
+/// it only if no lock file tells.
+fn dialect_for_download(context: &Context, arguments: &InitOptions) -> Dialect {
+    let folder = Folder::of(context);
+    if arguments.backend_change != BackendChange::Ignore
+        && read_lock(context).is_ok_and(|it| it.is_empty())
+    {
+        // The commands that need the state report its errors.
+        folder.find_dialect().ok();
+    }
+
+    // The lock file that is about to be written must not change the answer.
+    let dialect = folder.dialect();
+    context.folder_facts.dialect.get_or_init(|| dialect);
+    dialect
 }

@@ -63,7 +63,9 @@ impl FolderInstallation {
         let options = crate::init::options(&context.storage, &InitOptions::default());
         let listener = |event: pravo_install::Event<'_>| crate::init::emit(&context.storage, event);
         let installer = pravo_install::Installer::new(options, &listener)?;
-        self.read_modules()?.install(&installer, wanted(module))
+        let registry = || super::Folder::of(&self.context).dialect().registry();
+        self.read_modules()?
+            .install_from(&installer, wanted(module), &registry)
     }
 
     /// Returns an installer that stores schemas only if a plan follows. Other folders of a checkout

@@ -64,7 +64,7 @@ fn selected_constraints(
 
     let mut all = BTreeMap::new();
     for (source, requirement) in with_installed_modules(context)?.requirements() {
-        let source = Source::parse(&folder.dialect().spell(&source))?;
+        let source = folder.source_to_install(&source, &requirement)?;
         if source.namespace != "builtin" {
             all.insert(lock.spelling(&source).clone(), requirement.constraint());
         }

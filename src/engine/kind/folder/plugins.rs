@@ -6,7 +6,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::plugins::{PLUGIN_DIRS, lock_file};
 use crate::invocation::write;
-use pravo_actors::plugins::{Lock, LockFile, TERRAFORM_LOCK_FILE};
+use pravo_actors::plugins::{Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
+use pravo_terraform::Requirement;
 use std::fs;
 use std::path::PathBuf;
 
@@ -15,6 +16,19 @@ pub(super) fn read_lock(context: &Context) -> Result<Lock, Error> {
 }
 
 impl Folder<'_> {
+    /// Returns a source with the host that the text names, else the lock file, else the dialect.
+    pub(super) fn source_to_install(
+        &self,
+        source: &str,
+        requirement: &Requirement,
+    ) -> Result<Source, Error> {
+        if let Some(written) = &requirement.with_host {
+            return Ok(Source::parse(written)?);
+        }
+        let spelt = Source::parse(&self.dialect().spell(source))?;
+        Ok(read_lock(self)?.spelling(&spelt).clone())
+    }
+
     pub(super) fn remember_plugin_dirs(&self, directories: &[PathBuf]) -> Result<(), Error> {
         let lines = directories.iter().map(|it| format!("{}\n", it.display()));
         write(

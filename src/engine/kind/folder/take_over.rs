@@ -168,11 +168,12 @@ impl Folder<'_> {
                 !sync.knows(&file.stamp.sha256) && sync.is_superseded_by(&file.stamp)
             };
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
-                let outcome = if backend.is_published {
-                    "is kept up to date"
-                } else {
-                    "stays as it is"
-                };
+                let outcome =
+                    if backend.is_published || self.publishes_by_default(backend, locker.state()) {
+                        "is kept up to date"
+                    } else {
+                        "stays as it is"
+                    };
                 self.warn(&format!(
                     "pravo has taken over {} into {}; the file {outcome}",
                     name_of(backend),
@@ -399,11 +400,13 @@ impl Folder<'_> {
     pub(super) fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
         self.require_named_state(backend)?;
 
+        let publishes_by_default = self.publishes_by_default(backend, &state);
         let locker = self.storage.writer(state)?;
         self.wait(locker.state().change_sync(|sync| {
             let is_new = sync.workspace.is_empty();
             sync.workspace.clone_from(&backend.place.workspace);
             sync.place = Some(backend.place.digest());
+            sync.publishes_by_default = publishes_by_default;
             is_new
         }))?;
         Ok(locker)

@@ -11,6 +11,7 @@ use crate::state::StateEditor;
 use crate::storage::Storage;
 
 use crate::tfstate::{self, TfstateExtras};
+use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
@@ -59,14 +60,21 @@ impl StateEditor {
             outputs: renamed_outputs,
             providers,
         } = tfstate::export(&records, &outputs, &restored, &context.commands())?;
-        write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
-            match error.kind() {
-                io::ErrorKind::AlreadyExists => format!(
-                    "{} exists; move it away, or give another name",
-                    path.display()
-                ),
-                kind => format!("cannot write {}: {kind}", path.display()),
-            }
+
+        // The user may not know that pravo has written a file of that name by itself.
+        let target = context.root.join(path);
+        if let Some(sync) = sync_of(&state).filter(|it| it.publishes_by_default)
+            && target.is_file()
+            && std::fs::read(&target).is_ok_and(|it| sync.has_published(&sha256_hex(&it)))
+        {
+            std::fs::remove_file(&target).ok();
+        }
+        write_new(&target, &json::pretty(&file)).map_err(|error| match error.kind() {
+            io::ErrorKind::AlreadyExists => format!(
+                "{} exists; move it away, or give another name",
+                path.display()
+            ),
+            kind => format!("cannot write {}: {kind}", path.display()),
         })?;
 
         warn_of_lost_types(context, &outputs);
@@ -108,8 +116,11 @@ impl ExportContents {
     pub(super) fn read(
         context: &Context,
         state: &State,
-        stamp: TfstateVersion,
+        mut stamp: TfstateVersion,
     ) -> Result<Self, Error> {
+        if let Some(folder) = context.folder() {
+            folder.add_written_hosts(&mut stamp);
+        }
         let restored = TfstateExtras {
             is_terraform: sync_of(state).is_some(),
             dialect: sync_of(state)

@@ -1,4 +1,5 @@
 //! Writes Terraform's state file after each change, for a folder with `publish_tfstate`.
+//! `publish/by_default.rs` does so for a local file without that setting.
 //!
 //! Several jobs may publish at once, since they share Terraform's lock. They coordinate through
 //! the [`TfstateSync`] in the state's metadata. One attempt has these steps:
@@ -20,6 +21,8 @@
 //!   Terraform's later changes only if they are based on a complete version.
 //! - If publishing fails and the file is out of date, Terraform's lock stays.
 
+mod by_default;
+
 use super::export::ExportContents;
 use super::transfer::stamp;
 use crate::applied::Applied;
@@ -38,6 +41,7 @@ use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_model::{Diagnostic, Severity, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{State, StoppedJobs};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 /// The maximum number of attempts while other jobs write the file too.
@@ -77,6 +81,15 @@ fn finish_command<T>(
     let Some(folder) = folder else {
         return result;
     };
+
+    let has_worked = result.is_ok()
+        || folder
+            .folder_facts
+            .has_begun_changes
+            .load(Ordering::Relaxed);
+    if has_worked && folder.lock_share().is_none() {
+        by_default::publish(folder);
+    }
 
     // A command that has failed before it got the lock has changed nothing.
     if result.is_err() && folder.lock_share().is_none() {
@@ -409,9 +422,11 @@ impl Publisher<'_> {
         })
     }
 
-    /// Returns true if checkouts share the state, and each has a file of its own.
+    /// Returns true if checkouts share the state, and each has a file of its own. Without the
+    /// setting, a pipeline may keep only pravo's state, and so bring an old file or none.
     fn is_in_each_checkout(&self) -> bool {
         let named = self.folder.written_settings().map(|it| &it.state);
         self.place.is_local() && matches!(named, Some(StateLocation::Bucket(_)))
+            || self.folder.publishes_by_default(self.backend, self.state)
     }
 }

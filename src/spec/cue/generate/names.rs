@@ -45,7 +45,11 @@ fn parts(source: &str) -> Result<[&str; 3], String> {
     let parts: Vec<&str> = source.split('/').collect();
     let parts: [&str; 3] = parts.try_into().map_err(|_| wanted())?;
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    if parts
+    let host = match parts[0].split_once(':') {
+        Some((name, port)) if port.parse::<u16>().is_ok() => name,
+        _ => parts[0],
+    };
+    if [host, parts[1], parts[2]]
         .iter()
         .all(|p| p.starts_with(|c: char| c.is_ascii_alphanumeric()) && p.chars().all(plain))
     {
