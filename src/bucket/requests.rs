@@ -1,6 +1,5 @@
 //! The four requests that pravo needs, each retried while its failure may be temporary.
 
-mod by_key;
 mod optional;
 mod tfstate;
 
@@ -170,7 +169,10 @@ impl Requests {
         let mut directories = Vec::new();
         let mut token = None::<String>;
         loop {
-            let send = |_| self.list_page(&full_prefix, full_after.as_deref(), token.as_deref());
+            let send = |_| {
+                self.service
+                    .list(&full_prefix, full_after.as_deref(), token.as_deref())
+            };
             let page = self.repeat("list", prefix, send).await?;
 
             for mut object in page.objects {

@@ -1,5 +1,6 @@
 //! Sends requests to S3, or to a store with its interface.
 
+mod by_key;
 mod client;
 mod failure;
 
@@ -92,7 +93,7 @@ impl S3 {
     /// a policy does not name, whether it exists or not.
     async fn is_unlisted(&self, key: &str) -> bool {
         // The key itself would come first, so one page is enough.
-        let page = self.list(key, Some("/"), None, None).await;
+        let page = self.list(key, None, None).await;
         page.is_ok_and(|page| page.objects.iter().all(|it| it.key != key))
     }
 
@@ -173,7 +174,7 @@ impl S3 {
             .collect())
     }
 
-    pub(crate) async fn list(
+    async fn list_once(
         &self,
         prefix: &str,
         delimiter: Option<&str>,

@@ -60,7 +60,7 @@ impl Service {
         token: Option<&str>,
     ) -> Result<Page, Failure> {
         match self {
-            Self::S3(s3) => s3.list(prefix, Some("/"), after, token).await,
+            Self::S3(s3) => s3.list(prefix, after, token).await,
             Self::Blobs(blobs) => blobs.list(prefix, after).await,
         }
     }

@@ -14,7 +14,7 @@ use pravo_provider::find::{bundled, find, given, on_machine};
 use pravo_provider::lock::{Lock, LockFile, Locked};
 use pravo_provider::package::{INSTALLED, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
-use reqwest::{NoProxy, Proxy};
+use reqwest::Proxy;
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -69,11 +69,10 @@ impl Options {
             let (_, value) = self.environment.iter().find(|(name, _)| name == wanted)?;
             value.to_str().map(str::to_owned)
         })?;
-        let usual = NoProxy::from_string(&rules.exceptions(None));
         let choose = move |url: &Url| {
             rules.proxy_for(url.scheme(), url.host_str()?, url.port_or_known_default()?)
         };
-        Some(Proxy::custom(choose).no_proxy(usual))
+        Some(Proxy::custom(choose))
     }
 
     /// Returns the credentials that the environment and a CLI configuration give.

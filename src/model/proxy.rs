@@ -1,5 +1,7 @@
 //! Reads the entries of `NO_PROXY` that OpenTofu knows, and the HTTP libraries of Rust do not.
 
+use std::net::IpAddr;
+
 /// The proxies of an environment whose `NO_PROXY` has a `*.DOMAIN` or a `HOST:PORT`.
 pub struct ProxyRules {
     http: Option<String>,
@@ -29,18 +31,12 @@ impl ProxyRules {
         })
     }
 
-    /// See [`exceptions`].
-    pub fn exceptions(&self, port: Option<u16>) -> String {
-        exceptions(&self.no_proxy, port)
-    }
-
-    /// Returns the proxy for a request, unless an entry names its host with its port.
+    /// Returns the proxy for a request, unless an entry of `NO_PROXY` covers it.
     pub fn proxy_for(&self, scheme: &str, host: &str, port: u16) -> Option<String> {
-        let host = format!(".{}", host.trim_matches(['[', ']']).to_lowercase());
-        let is_named = |name: &str| {
-            host.ends_with(&format!(".{}", name.trim_start_matches('.').to_lowercase()))
-        };
-        if entries(&self.no_proxy).any(|(name, only)| only == Some(port) && is_named(name)) {
+        let host = host.trim_matches(['[', ']']).to_lowercase();
+        if entries(&self.no_proxy)
+            .any(|(name, only)| only.is_none_or(|it| it == port) && covers(name, &host))
+        {
             return None;
         }
 
@@ -56,6 +52,26 @@ impl ProxyRules {
 pub fn exceptions(no_proxy: &str, port: Option<u16>) -> String {
     let holding = entries(no_proxy).filter(|(_, only)| only.is_none() || *only == port);
     Vec::from_iter(holding.map(|(name, _)| name)).join(",")
+}
+
+/// Returns true if a host is, or lies in, a domain or a network.
+fn covers(entry: &str, host: &str) -> bool {
+    let Some((network, length)) = entry.split_once('/') else {
+        let domain = entry.trim_start_matches('.').to_lowercase();
+        return entry == "*"
+            || !domain.is_empty() && format!(".{host}").ends_with(&format!(".{domain}"));
+    };
+
+    let equal_bits = match (network.parse(), host.parse()) {
+        (Ok(IpAddr::V4(one)), Ok(IpAddr::V4(other))) => {
+            (one.to_bits() ^ other.to_bits()).leading_zeros()
+        }
+        (Ok(IpAddr::V6(one)), Ok(IpAddr::V6(other))) => {
+            (one.to_bits() ^ other.to_bits()).leading_zeros()
+        }
+        _ => return false,
+    };
+    length.parse().is_ok_and(|it: u32| it <= equal_bits)
 }
 
 fn entries(list: &str) -> impl Iterator<Item = (&str, Option<u16>)> {
@@ -90,11 +106,18 @@ mod tests {
 
     #[test]
     fn an_entry_with_a_port_holds_only_for_that_port() {
-        let rules = rules("*.a.test, b.test:8443,[::1]:9,fe80::1").unwrap();
-        assert_eq!(rules.exceptions(None), ".a.test,fe80::1");
-        assert_eq!(rules.exceptions(Some(9)), ".a.test,::1,fe80::1");
+        let list = "*.a.test, b.test:8443,[::1]:9,fe80::1,10.0.0.0/8";
+        let rules = rules(list).unwrap();
+        assert_eq!(
+            super::exceptions(list, Some(9)),
+            ".a.test,::1,fe80::1,10.0.0.0/8"
+        );
 
         for (host, port, is_direct) in [
+            ("x.a.test", 443, true),
+            ("10.2.3.4", 443, true),
+            ("11.2.3.4", 443, false),
+            ("[fe80::1]", 443, true),
             ("b.test", 8443, true),
             ("x.b.test", 8443, true),
             ("b.test", 443, false),

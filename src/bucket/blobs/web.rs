@@ -38,11 +38,10 @@ impl Web {
     pub(super) fn new(secrets: Secrets) -> Result<Self, Failure> {
         let mut builder = Client::builder();
         if let Some(rules) = ProxyRules::read(|name| Env::real().get(name).ok()) {
-            let usual = reqwest::NoProxy::from_string(&rules.exceptions(None));
             let proxy = reqwest::Proxy::custom(move |url| {
                 rules.proxy_for(url.scheme(), url.host_str()?, url.port_or_known_default()?)
             });
-            builder = builder.proxy(proxy.no_proxy(usual));
+            builder = builder.proxy(proxy);
         }
         Self::build(builder, secrets)
     }

@@ -3,32 +3,31 @@
 //! That policy allows a listing only if its prefix is exactly the key of the state file. pravo's
 //! objects lie under `KEY.pravo/`, so such a listing has them too.
 
-use super::Requests;
+use super::S3;
 use crate::failure::{Cause, Failure};
-use crate::service::{Page, Service};
+use crate::service::Page;
 
-impl Requests {
+impl S3 {
     /// Returns one page of the objects in a directory.
-    pub(super) async fn list_page(
+    pub(crate) async fn list(
         &self,
         prefix: &str,
         after: Option<&str>,
         token: Option<&str>,
     ) -> Result<Page, Failure> {
-        let denial = match self.service.list(prefix, after, token).await {
+        let denial = match self.list_once(prefix, Some("/"), after, token).await {
             Err(failure) if failure.cause == Cause::Denied => failure,
             listed => return listed,
         };
-        let (Service::S3(s3), Some((key, _))) = (&self.service, prefix.rsplit_once(".pravo/"))
-        else {
+        let Some((key, _)) = prefix.rsplit_once(".pravo/") else {
             return Err(denial);
         };
 
         // A listing starts after a name, and the prefix may be the whole name of an object.
         let mut before_prefix = prefix.to_owned();
         before_prefix.pop();
-        let mut page = match s3
-            .list(key, None, after.or(Some(&before_prefix)), token)
+        let mut page = match self
+            .list_once(key, None, after.or(Some(&before_prefix)), token)
             .await
         {
             Err(failure) if failure.cause == Cause::Denied => return Err(denial),
