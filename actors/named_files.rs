@@ -1,18 +1,18 @@
 //! Hashes the files of the checkout that a configuration names.
 //!
 //! Some providers get only a path, such as that of a Helm chart, and read the files themselves. No
-//! schema says which strings are paths, so every string counts that leads to a file or a directory.
+//! schema says which strings are paths, so most strings count that lead to a file or a directory.
 //! A record keeps the digest, and a plan refreshes it when the digest differs. So a string that is
 //! wrongly taken for a path costs a refresh, and never changes a plan.
 
 use pravo_model::hash::hex;
-use pravo_model::{Data, Name};
+use pravo_model::{Data, Name, Type};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 /// The digest of files that can't be read, are too many, or changed while a provider used them.
@@ -33,20 +33,36 @@ const MAX_REREAD_SIZE: Size = Size {
 };
 
 /// The entries of a directory that the tools themselves write.
-const SKIPPED: [&str; 6] = [
+const SKIPPED: [&str; 7] = [
     ".git",
     ".pravo",
     ".terraform",
     ".terragrunt-cache",
     "pravo.state",
     "terraform.tfstate",
+    "terraform.tfstate.backup",
 ];
+
+/// The endings of the files that pravo reads itself. Their edits show in the configuration.
+const SOURCES: [&str; 8] = [
+    ".tf",
+    ".tf.json",
+    ".tofu",
+    ".tofu.json",
+    ".tfvars",
+    ".tfvars.json",
+    ".lock.hcl",
+    "pravo.hcl",
+];
+
+/// Without a repository, the checkout is taken to begin this many directories above the root.
+const ASSUMED_DEPTH: usize = 3;
 
 /// The files of one checkout.
 pub(crate) struct NamedFiles {
     /// The directory that providers run in.
     root: PathBuf,
-    /// An absolute path counts only below this directory.
+    /// The top of the checkout.
     top: PathBuf,
     /// The digests of the large files and directories, by path and change time.
     large: Mutex<HashMap<(PathBuf, ChangeTime), Option<String>>>,
@@ -81,38 +97,55 @@ impl NamedFiles {
             .ancestors()
             .filter(|it| it.join(".git").exists())
             .last();
-        let parent = root.parent().filter(|it| it.parent().is_some());
+        let above = root.ancestors().take(ASSUMED_DEPTH + 1);
+        let assumed = above.filter(|it| it.parent().is_some()).last();
         Self {
-            top: repository.or(parent).unwrap_or(&root).to_owned(),
+            top: repository.or(assumed).unwrap_or(&root).to_owned(),
             root,
             large: Mutex::default(),
         }
     }
 
     /// Returns the digest of all that a configuration names, or `None` if nothing of it exists.
-    pub(crate) fn digest(&self, config: &Data) -> Option<Name> {
+    pub(crate) fn digest(&self, config: &Data, kind: &Type) -> Option<Name> {
+        let mut texts = BTreeSet::new();
+        add_candidates(config, kind, &mut texts);
+
         let mut hasher = None;
-        for text in BTreeSet::from_iter(crate::secrets::strings(config)) {
-            let Some(path) = self.path_of(&text) else {
+        for text in texts {
+            let Some(path) = self.path_of(text) else {
                 continue;
             };
             let content = match fs::metadata(&path) {
+                Ok(_) if !self.is_in_checkout(&path) => continue,
                 Ok(metadata) => self.digest_at(path, &metadata),
-                Err(error) if error.kind() == io::ErrorKind::PermissionDenied => None,
+                Err(error)
+                    if error.kind() == io::ErrorKind::PermissionDenied
+                        && path.starts_with(&self.top) =>
+                {
+                    None
+                }
                 Err(_) => continue,
             };
 
             let Some(content) = content else {
                 return unknown();
             };
-            hasher.get_or_insert_with(Sha256::new).update(content);
+            if !content.is_empty() {
+                hasher.get_or_insert_with(Sha256::new).update(content);
+            }
         }
         hasher.map(|it| hex(&it.finalize()).as_str().into())
     }
 
     /// Returns the digest to record after a provider call, given the one from before the call.
-    pub(crate) fn after_call(&self, config: &Data, before: Option<&Name>) -> Option<Name> {
-        let now = self.digest(config);
+    pub(crate) fn after_call(
+        &self,
+        config: &Data,
+        kind: &Type,
+        before: Option<&Name>,
+    ) -> Option<Name> {
+        let now = self.digest(config, kind);
         if now.as_ref() == before {
             now
         } else {
@@ -131,8 +164,23 @@ impl NamedFiles {
             text = fixed.rsplit_once('/')?.0;
         }
 
-        let path = self.root.join(text);
-        (!text.is_empty() && path.starts_with(&self.top)).then_some(path)
+        (!text.is_empty()).then(|| self.root.join(text))
+    }
+
+    /// A link that lies below the root counts wherever it leads, and so does one that leads in.
+    fn is_in_checkout(&self, path: &Path) -> bool {
+        let goes_up = path.components().any(|it| it == Component::ParentDir);
+        if path.starts_with(&self.root) && !goes_up {
+            return true;
+        }
+
+        // The assumed top may be `/tmp` or `/home`, which configurations name for other reasons.
+        let is_mere_ancestor =
+            !goes_up && self.root.starts_with(path) && !self.top.join(".git").exists();
+        !is_mere_ancestor
+            && path
+                .canonicalize()
+                .is_ok_and(|it| it.starts_with(&self.top))
     }
 
     fn digest_at(&self, path: PathBuf, metadata: &Metadata) -> Option<String> {
@@ -157,7 +205,39 @@ impl Size {
     }
 }
 
+/// Collects the strings that may be paths. A value in a map needs a slash, since most are tags.
+fn add_candidates<'a>(value: &'a Data, kind: &Type, found: &mut BTreeSet<&'a str>) {
+    let element = match kind {
+        Type::List(inner) | Type::Set(inner) | Type::Map(inner) => inner,
+        _ => &Type::Dynamic,
+    };
+    match (value, kind) {
+        (Data::String(text), _) => {
+            found.insert(text);
+        }
+        (Data::Dynamic(_, inner), _) => add_candidates(inner, &Type::Dynamic, found),
+        (Data::List(items), _) => items
+            .iter()
+            .for_each(|it| add_candidates(it, element, found)),
+        (Data::Map(entries), Type::Object(attributes, _)) => {
+            for (name, inner) in entries.iter() {
+                add_candidates(inner, attributes.get(name).unwrap_or(element), found);
+            }
+        }
+        (Data::Map(entries), _) => {
+            for inner in entries
+                .values()
+                .filter(|it| it.as_str().is_none_or(|text| text.contains('/')))
+            {
+                add_candidates(inner, element, found);
+            }
+        }
+        _ => {}
+    }
+}
+
 /// Hashes what git keeps of the files at or below a path: names, contents and executable bits.
+/// The result is empty if there is no file.
 fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
     let mut files = Vec::new();
     let mut pending = vec![top.to_owned()];
@@ -166,7 +246,10 @@ fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
         if metadata.is_dir() {
             for entry in fs::read_dir(&path)? {
                 let name = entry?.file_name();
-                if !SKIPPED.iter().any(|it| name == *it) {
+                let is_source = SOURCES
+                    .iter()
+                    .any(|it| name.to_string_lossy().ends_with(it));
+                if !is_source && !SKIPPED.iter().any(|it| name == *it) {
                     size.entries += 1;
                     pending.push(path.join(name));
                 }
@@ -179,6 +262,10 @@ fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
         if size.exceeds(MAX_SIZE) {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
+    }
+
+    if files.is_empty() {
+        return Ok(String::new());
     }
 
     files.sort();

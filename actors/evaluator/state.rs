@@ -72,6 +72,8 @@ pub(crate) struct PlanInput {
     pub(crate) full: bool,
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
+    /// True if the plan is kept for a later apply.
+    pub(crate) is_saved: bool,
     /// The resources that an earlier part of this command has applied, with their revisions.
     pub(crate) done: Arc<BTreeMap<Address, Revision>>,
 }
@@ -90,6 +92,7 @@ impl PlanInput {
             requests: Arc::default(),
             full: false,
             apply_follows: false,
+            is_saved: false,
             done: Arc::default(),
         }
     }

@@ -214,7 +214,12 @@ fn unconfigured(graph: &ResourceGraph, record: &Record) -> Option<ProviderNow> {
 }
 
 pub(crate) fn is_configurable(graph: &ResourceGraph, record: &Record) -> bool {
-    let plugin = graph.installed.get(record.origin.provider.as_str());
+    has_settings(graph, &record.origin.provider)
+}
+
+/// Returns false if the `provider` block of a source takes no arguments.
+pub(crate) fn has_settings(graph: &ResourceGraph, source: &str) -> bool {
+    let plugin = graph.installed.get(source);
     let block = plugin.map(|plugin| &plugin.schema.provider.block);
     block.is_none_or(|block| !block.attributes.is_empty() || !block.blocks.is_empty())
 }

@@ -23,6 +23,7 @@ mod outputs;
 mod policies;
 mod restore;
 mod review;
+mod side_effects;
 mod steps;
 mod turn;
 
@@ -51,6 +52,7 @@ use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::{Plan, uses};
 use pravo_store::{ApplyIntent, Records, Versioned};
+use side_effects::SideEffects;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -211,6 +213,7 @@ async fn apply_part(
         checker: options.checker,
         last_check: options.last_check,
         neighbours: Neighbours::default(),
+        side_effects: SideEffects::default(),
         losses: 0,
     };
 
@@ -256,6 +259,7 @@ struct ApplyRun<'a> {
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,
     neighbours: Neighbours,
+    side_effects: SideEffects,
     /// The number of steps so far that destroyed an object.
     losses: usize,
 }
@@ -283,8 +287,10 @@ impl ApplyRun<'_> {
 
         // From here on objects change, so an error no longer ends the function.
         self.mark_before_steps().await;
+        self.end_ages_before_steps().await;
         self.run_steps(&order).await;
         self.mark_after_steps().await;
+        self.record_side_effects().await;
 
         let mut applied = self.count_results();
         self.finish_transaction(&mut applied).await;
@@ -342,6 +348,9 @@ impl ApplyRun<'_> {
             }
             if self.changes().any(loses_object) {
                 self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &stored);
+            }
+            if !self.plan.is_destroy() || !self.plan.seen.is_whole {
+                self.side_effects = SideEffects::find(&self.context.graph, &self.jobs, &stored);
             }
             self.confirm_moves_and_imports().await?;
             if self.is_last {

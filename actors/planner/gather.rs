@@ -15,7 +15,7 @@ pub(super) mod commands;
 mod expected;
 mod minimal_refresh;
 mod needs;
-mod outputs;
+pub(super) mod outputs;
 mod postponed;
 mod recorded;
 mod refreshes;

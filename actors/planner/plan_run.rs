@@ -27,6 +27,7 @@ mod select;
 mod sign_in;
 mod stuck;
 mod undo;
+mod unrecorded;
 mod unused;
 
 pub(super) use import::import;
@@ -387,6 +388,7 @@ impl<'a> PlanRun<'a> {
             requests: Arc::new(self.requests.clone()),
             full: self.options.full,
             apply_follows: self.options.apply_follows,
+            is_saved: self.options.save,
             done: Arc::clone(&self.options.done),
         }
     }

@@ -510,19 +510,10 @@ impl Sketch {
                 imports: node.import.is_some(),
                 position: None,
                 extras: NodeExtras {
-                    groups: Vec::new(),
-                    inputs: None,
-                    has_provisioners: false,
-                    destroy_commands: None,
-                    action_triggers: Vec::new(),
-                    inherits_create_first: false,
-                    dependents_see: None,
-                    sees_local_changes: false,
-                    awaited: None,
-                    may_fail: false,
                     refresh: node.refresh.clone(),
                     lifecycle: node.lifecycle.clone(),
                     from: node.from.clone(),
+                    ..NodeExtras::default()
                 }
                 .into(),
             })

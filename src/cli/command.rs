@@ -62,6 +62,7 @@ fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
         Command::Why(arguments) if arguments.roots.all => all::why(context, &arguments),
         Command::Apply(arguments) if arguments.roots.all => all::apply(context, &arguments),
         Command::Destroy(arguments) if arguments.roots.all => all::destroy(context, &arguments),
+        Command::Drift(arguments) if arguments.roots.all => drift::run_in_all(context, &arguments),
 
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Adopt(arguments) => adopt::run(context, arguments),

@@ -2,7 +2,6 @@
 
 use crate::compat_mode::CompatMode;
 use pravo_engine::Diagnostic;
-use pravo_render::text::pretty_json;
 
 /// The exit code of the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,12 +84,12 @@ impl From<String> for Failure {
 }
 
 /// Returns the JSON document for a failed command.
-pub(crate) fn document(failure: &Failure) -> String {
+pub(crate) fn document(failure: &Failure) -> serde_json::Value {
     let errors = entries(&failure.errors);
-    pretty_json(&serde_json::json!({
+    serde_json::json!({
         "exit_code": failure.code as u8,
         "diagnostics": errors,
-    }))
+    })
 }
 
 /// Converts diagnostics to JSON, with one entry for each mistake.

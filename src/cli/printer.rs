@@ -2,6 +2,7 @@
 
 use crate::progress::download::Progress;
 use crate::progress::live::{self, LiveView};
+use crate::progress::repeats::RepeatedWarnings;
 use crate::progress::{lines, steps};
 use crate::system;
 use crate::ui::Ui;
@@ -21,6 +22,7 @@ struct Terminal {
     ui: Ui,
     downloads: Progress,
     spelling: Spelling,
+    repeats: RepeatedWarnings,
     shows_progress: bool,
     /// True if a line of progress was printed since the last empty line.
     printed: bool,
@@ -38,6 +40,7 @@ impl Printer {
             ui,
             downloads: Progress::new(ui),
             spelling: Spelling::default(),
+            repeats: RepeatedWarnings::default(),
             shows_progress: true,
             printed: false,
             live: None,
@@ -99,7 +102,14 @@ impl Terminal {
         {
             return;
         }
+        if !self.ui.verbose && self.repeats.hold_back(event, &self.spelling) {
+            return;
+        }
+
         self.erase();
+        for count in self.repeats.counts_at(event) {
+            self.ui.report(&count);
+        }
         if self.ui.verbose
             && let Some(line) = lines::verbose(event)
         {

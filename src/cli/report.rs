@@ -149,6 +149,7 @@ pub(crate) fn pick(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn R
         Command::Apply(_) | Command::Destroy(_) | Command::Refresh(_) => {
             Arc::new(JsonReporter::stream(ui))
         }
+        Command::Validate(_) => Arc::new(JsonReporter::of_validation(ui)),
         _ => Arc::new(JsonReporter::document(
             ui,
             formatting.redact,

@@ -2,10 +2,10 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::plan::{PlanOptions, Purpose};
+use crate::plan::{EarlierRounds, PlanOptions, Purpose};
 use crate::project::Project;
-use pravo_model::Diagnostic;
-use pravo_render::terraform_json::compare::{PlanComparison, compare};
+use pravo_model::{Diagnostic, Time};
+use pravo_render::terraform_json::compare::{PlanComparison, compare, other_variables};
 use serde_json::Value;
 use std::path::Path;
 
@@ -32,15 +32,28 @@ impl Project {
 
         let options = PlanOptions {
             read_only: true,
+            unattended: false,
             purpose: Purpose::Show,
             ..options.clone()
         };
-        let document = self.plan(&options)?.into_document();
-        Ok(compare(
-            document.plan(),
-            &document.to_terraform_json_with_secrets(self),
-            &theirs,
-        ))
+
+        // `plantimestamp` has to return the same time in both plans.
+        let mut earlier = EarlierRounds::default();
+        earlier.began = theirs["timestamp"]
+            .as_str()
+            .and_then(|it| Time::parse(it).ok());
+        let document = self.plan_after(&options, earlier)?.into_document();
+        let ours = document.to_terraform_json_with_secrets(self);
+
+        let variables = other_variables(&ours, &theirs);
+        if !variables.is_empty() {
+            Context::begin(self).warn(&format!(
+                "{} was made with another value of {}; give both plans the same variables",
+                file.display(),
+                variables.join(", ")
+            ));
+        }
+        Ok(compare(document.plan(), &ours, &theirs))
     }
 }
 

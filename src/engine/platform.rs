@@ -47,6 +47,35 @@ impl Platform {
         }
     }
 
+    /// Returns the working directory by the name under which the shell has entered it, which may
+    /// lead through a link.
+    pub(crate) fn working_dir_as_entered(&self) -> PathBuf {
+        match (
+            self.entered_dir(),
+            self.working_dir.strip_prefix(&self.start),
+        ) {
+            (Some(entered), Ok(below)) => entered.components().chain(below.components()).collect(),
+            _ => self.working_dir.clone(),
+        }
+    }
+
+    /// Resolves the links in that part of a path which it shares with that name.
+    pub(crate) fn without_entered_links(&self, path: PathBuf) -> PathBuf {
+        let resolve = |shared: &Path| {
+            let rest = path.strip_prefix(shared).ok()?;
+            Some(shared.canonicalize().ok()?.join(rest))
+        };
+        self.entered_dir()
+            .and_then(|it| it.ancestors().find_map(resolve))
+            .unwrap_or(path)
+    }
+
+    /// Returns `PWD` if it is another name of the directory in which the command was started.
+    fn entered_dir(&self) -> Option<PathBuf> {
+        let entered = self.path("PWD").filter(|it| *it != self.start)?;
+        (entered.canonicalize().ok()? == self.start).then_some(entered)
+    }
+
     /// Returns a variable, unless it is empty or not Unicode.
     pub(crate) fn variable(&self, name: &str) -> Option<String> {
         let value = self.variables.get(OsStr::new(name))?.to_str()?;

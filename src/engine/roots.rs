@@ -23,13 +23,16 @@ pub use preview::Previews;
 pub use report::{Report, RootReport, Status};
 
 use crate::context::Context;
+use crate::drift::{Drift, DriftOptions};
 use crate::error::Error;
+use crate::parallel::{self, AttemptOutcome};
 use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::search::{self, Candidate, relative};
 use link::RootConnection;
 use pravo_model::Event;
 use pravo_terraform::Assignment;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -128,6 +131,18 @@ impl Roots {
     /// Returns the selected directories that are not taken for roots, and that no root uses.
     pub fn passed_over(&self) -> &[PassedOver] {
         &self.passed_over
+    }
+
+    /// Checks each root for drift, and returns the results in the order of [`Roots::projects`].
+    /// The checks use the recorded outputs of other roots, so one that fails stops no other.
+    pub fn drift(&self, options: &DriftOptions) -> Vec<Result<Drift, Error>> {
+        let mut no_edges = vec![BTreeSet::new(); self.members.len()];
+        let check = |index: usize| AttemptOutcome::Done(self.members[index].project.drift(options));
+
+        parallel::run(&mut no_edges, self.options.parallel, &options.cancel, check)
+            .into_iter()
+            .map(|it| it.unwrap_or_else(|| Err(Error::failed("cancelled before its check"))))
+            .collect()
     }
 
     /// Returns the options of one root's plan.

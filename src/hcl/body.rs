@@ -68,6 +68,9 @@ impl Parser<'_> {
         let mut labels = Vec::new();
         while !self.eat("{")? {
             let start = self.offset();
+            if self.peek() == Some('=') && !labels.is_empty() {
+                return self.fail("a block has no \"=\" before its \"{\"");
+            }
             labels.push(if self.peek() == Some('"') {
                 match self.quoted()?.as_str() {
                     Some(text) => text.to_owned(),

@@ -51,7 +51,7 @@ impl Address {
         if text.split('.').all(is_identifier) {
             return Ok(Self(text.into()));
         }
-        let steps = parse_steps(text).ok_or_else(|| format!("{text:?} is not an address"))?;
+        let steps = parse_steps(text).ok_or_else(|| not_an_address(text))?;
         Ok(Self::from_steps(&steps))
     }
 
@@ -171,6 +171,20 @@ pub fn is_identifier(label: &str) -> bool {
     let letter = |c: char| c.is_alphabetic() || c == '$';
     characters.next().is_some_and(letter)
         && characters.all(|c| letter(c) || c.is_numeric() || c == '_')
+}
+
+fn not_an_address(text: &str) -> String {
+    let mut keys = text
+        .split('[')
+        .skip(1)
+        .filter_map(|it| Some(it.split_once(']')?.0));
+    match keys.find(|it| !it.contains('"') && it.contains(char::is_alphabetic)) {
+        Some(key) => format!(
+            "{text:?} is not an address; write the key as [{key:?}], and put the address in single \
+             quotes so that the shell keeps it whole"
+        ),
+        None => format!("{text:?} is not an address"),
+    }
 }
 
 fn parse_steps(text: &str) -> Option<Vec<Step>> {

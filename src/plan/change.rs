@@ -266,6 +266,9 @@ impl Change {
             .map(|was| format!("converted from {was}"));
         let mut heading = match self.action {
             Action::NoOp if moved.is_some() => format!("has {}", moved.take()?),
+            Action::NoOp if syntax.has_blocks() && self.planned_import().is_some() => {
+                format!("will be {}", imported.take()?)
+            }
             Action::NoOp if imported.is_some() => format!("was {}", imported.take()?),
             Action::NoOp if converted.is_some() => format!("will be {}", converted.take()?),
             _ => self.what_happens(destroy, syntax)?,

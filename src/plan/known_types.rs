@@ -48,29 +48,28 @@ const DATA_SOURCES: [(&str, &str, ReadSharing); 6] = [
 ];
 
 /// The types whose objects change although nobody touches the cloud.
-const SELF_CHANGING: [&str; 20] = [
+const SELF_CHANGING: [&str; 10] = [
     // They read or write the disk of this machine.
     "archive_file",
     "local_file",
     "local_sensitive_file",
     "template_dir",
     // They expire, or become due for renewal.
-    "cloudflare_origin_ca_certificate",
-    "gitlab_group_access_token",
-    "gitlab_personal_access_token",
-    "gitlab_project_access_token",
-    "aws_acm_certificate",
     "time_rotating",
-    "tls_locally_signed_cert",
-    "tls_self_signed_cert",
     "vault_approle_auth_backend_login",
     "vault_approle_auth_backend_role_secret_id",
     "vault_aws_auth_backend_login",
-    "vault_pki_secret_backend_cert",
     "vault_pki_secret_backend_sign",
-    "vault_token",
     "tailscale_tailnet_key",
-    "acme_certificate",
+];
+
+/// The endings of further types that expire.
+const EXPIRING: [&str; 5] = [
+    "_cert",
+    "_certificate",
+    "_credentials",
+    "_kubeconfig",
+    "_token",
 ];
 
 /// The resources that upload a file, and whose refresh asks only the cloud.
@@ -86,7 +85,7 @@ const UPLOADS: [(&str, &str); 6] = [
 /// Returns true for a type that depends on this machine's disk or on the clock. A needless refresh
 /// does no harm, so the type counts in a fork or a private copy of its provider too.
 pub fn changes_by_itself(type_name: &str) -> bool {
-    SELF_CHANGING.contains(&type_name)
+    SELF_CHANGING.contains(&type_name) || EXPIRING.iter().any(|it| type_name.ends_with(it))
 }
 
 /// Returns true if a refresh of this type is known not to read the files that it names.

@@ -55,6 +55,10 @@ pub struct NodeExtras {
     pub action_triggers: Vec<ActionTrigger>,
     /// True if it is replaced as with `create_before_destroy`, whichever nodes depend on it.
     pub inherits_create_first: bool,
+    /// True if anything may read one of its attributes that the configuration does not set.
+    pub has_unset_reads: bool,
+    /// True if a `count` or `for_each` reads one.
+    pub has_unset_reads_in_loop: bool,
     /// Says how references to it are resolved, if that differs from the convention of the root.
     pub dependents_see: Option<NodeView>,
     /// True if [`crate::Conventions::sees_local_changes`] holds for it, whatever the root says.
@@ -74,6 +78,8 @@ impl SharedDefault for NodeExtras {
         destroy_commands: None,
         action_triggers: Vec::new(),
         inherits_create_first: false,
+        has_unset_reads: false,
+        has_unset_reads_in_loop: false,
         dependents_see: None,
         sees_local_changes: false,
     };

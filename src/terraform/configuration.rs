@@ -404,6 +404,25 @@ impl Configuration {
             .collect()
     }
 
+    /// Returns the type and the address of each resource block, such as `data.aws_ami` and
+    /// `module.web.data.aws_ami.base`, whether it has instances or not.
+    pub fn types_and_blocks(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for (module, called) in self.modules.iter().enumerate() {
+            let calls =
+                std::iter::successors(self.call_of(module), |(parent, _)| self.call_of(*parent));
+            let path = calls.fold(String::new(), |inner, (_, call)| {
+                format!("module.{}.{inner}", call.name)
+            });
+
+            for address in called.text.resources.iter().map(ToString::to_string) {
+                names.extend(address.rsplit_once('.').map(|(kind, _)| kind.to_owned()));
+                names.insert(format!("{path}{address}"));
+            }
+        }
+        names
+    }
+
     /// Returns warnings about text that is valid, but probably not meant.
     pub fn warnings(&self) -> &[Diagnostic] {
         &self.warnings

@@ -101,7 +101,7 @@ fn expression(value: &Data) -> String {
         Data::Null | Data::Unknown => "null".to_owned(),
         Data::Bool(flag) => flag.to_string(),
         Data::Number(number) => number.to_string(),
-        Data::String(text) => string(text),
+        Data::String(text) => encoded_json(text).unwrap_or_else(|| string(text)),
         Data::Dynamic(_, inner) => expression(inner),
         Data::List(items) => format!(
             "[{}]",
@@ -114,6 +114,30 @@ fn expression(value: &Data) -> String {
                 .map(|(name, value)| format!("{} = {}\n", key(name), expression(value)));
             format!("{{\n{}}}", String::from_iter(lines))
         }
+    }
+}
+
+/// Writes a policy or another JSON object as a call of `jsonencode`, if that gives the same text.
+fn encoded_json(text: &str) -> Option<String> {
+    let mut value: serde_json::Value = serde_json::from_str(text).ok()?;
+    value.sort_all_objects();
+    let data = pravo_model::json::from_plain(&value)
+        .ok()
+        .filter(|_| value.is_object())?;
+
+    // `jsonencode` escapes these characters, and writes numbers in a form of its own.
+    let is_exact = serde_json::to_string(&value).is_ok_and(|it| it == text)
+        && text.is_ascii()
+        && !text.contains(['<', '>', '&', '\\'])
+        && has_only_integers(&value);
+    is_exact.then(|| format!("jsonencode({})", expression(&data)))
+}
+
+fn has_only_integers(value: &serde_json::Value) -> bool {
+    match value {
+        serde_json::Value::Array(items) => items.iter().all(has_only_integers),
+        serde_json::Value::Object(fields) => fields.values().all(has_only_integers),
+        other => !other.is_number() || other.is_i64(),
     }
 }
 
@@ -142,6 +166,23 @@ fn string(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+
+    #[test]
+    fn only_json_that_comes_back_unchanged_is_written_with_jsonencode() {
+        assert_eq!(
+            super::encoded_json(r#"{"a":[1]}"#).unwrap(),
+            "jsonencode({\na = [1]\n})"
+        );
+        for other in [
+            r#"{"b":1,"a":1}"#,
+            r#"{"a": 1}"#,
+            r#"{"a":1.0}"#,
+            r#"{"a":"<"}"#,
+            "1",
+        ] {
+            assert_eq!(super::encoded_json(other), None, "{other}");
+        }
+    }
 
     proptest! {
         #![proptest_config(ProptestConfig {

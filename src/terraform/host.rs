@@ -25,6 +25,11 @@ pub trait Host: Send + Sync {
     /// Returns the absolute path of the root.
     fn root(&self) -> String;
 
+    /// Like [`Host::root`], but through the links by which the user has entered it.
+    fn root_as_entered(&self) -> String {
+        self.root()
+    }
+
     /// Returns the absolute path of the directory in which the command was started.
     fn start_directory(&self) -> String;
 

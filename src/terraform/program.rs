@@ -9,6 +9,7 @@ pub(crate) mod content;
 pub(crate) mod describe;
 pub(crate) mod graph;
 pub(crate) mod providers;
+mod unset;
 pub(crate) mod uses;
 
 use crate::codes;
@@ -30,6 +31,7 @@ use pravo_model::{
 use providers::{Choice, ProviderBlock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
+use unset::UnsetReads;
 
 /// A folder that is ready to be evaluated. It never changes.
 pub(crate) struct Program {
@@ -44,6 +46,7 @@ pub(crate) struct Program {
     pub(crate) moves: Arc<Moves>,
     /// The blocks that one with `create_before_destroy` depends on, directly or not.
     pub(crate) created_first: FxHashSet<Symbol>,
+    pub(crate) unset_reads: UnsetReads,
     /// The outputs that each item names, with their `terraform_remote_state`.
     pub(crate) outputs_read: BTreeMap<Symbol, Vec<(Symbol, OutputNames)>>,
 }
@@ -91,6 +94,7 @@ impl Program {
             resources: Vec::new(),
             graph: Graph::default(),
             created_first: FxHashSet::default(),
+            unset_reads: UnsetReads::default(),
             outputs_read: BTreeMap::new(),
         };
 
@@ -116,6 +120,7 @@ impl Program {
             }
         }
         program.outputs_read = found.outputs_read;
+        program.unset_reads = UnsetReads::find(&found.uses);
         program.graph = Graph::new(&program.configuration, found.uses)?;
         program.configuration.warnings.extend(found.warnings);
         program.created_first = program.spread_create_before_destroy();

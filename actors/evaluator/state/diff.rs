@@ -8,7 +8,7 @@ use crate::named_files;
 use pravo_model::{Address, Data, Groups, Mode, Name, ProviderConfig, Record, hash};
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, DeclaredNode, ReadCause, RefreshInputs};
-use pravo_plan::{Reason, Refresh, known_types, propose};
+use pravo_plan::{Age, Reason, Refresh, known_types, propose};
 use pravo_spec::{NodeView, SpecErrors};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -163,10 +163,18 @@ impl EvalState {
 
     /// Returns the digest of the files that a configuration names, if its record keeps one.
     fn files_of(&self, index: usize, config: &Data) -> Option<Name> {
-        if !self.graph.nodes[index].tracks_files {
+        let node = &self.graph.nodes[index];
+        if !node.tracks_files {
             return None;
         }
-        self.files.as_ref()?.digest(config)
+
+        // A plan that refreshes the node anyway, and that nobody will apply, needs no new digest.
+        let is_refreshed = self.input.refresh == Refresh::All
+            || self.input.refresh == Refresh::Expired && *node.age == Age::Always;
+        if is_refreshed && !self.input.apply_follows && !self.input.is_saved {
+            return self.record(index)?.extras.files.clone();
+        }
+        self.files.as_ref()?.digest(config, &node.typed.kind)
     }
 
     fn has_other_files(&self, index: usize, now: Option<&Name>) -> bool {

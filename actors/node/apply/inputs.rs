@@ -61,14 +61,17 @@ impl<'a> Run<'a> {
     /// Hashes the files that a provider is about to be given.
     pub(super) fn hash_files(&mut self, node: &DeclaredGraph, config: &Data) {
         if node.tracks_files {
-            self.files = self.context.files.digest(config);
+            self.files = self.context.files.digest(config, &node.typed.kind);
         }
     }
 
     /// Gives up that digest if the files have changed during the call.
     pub(super) fn check_files(&mut self, node: &DeclaredGraph, config: &Data) {
         if node.tracks_files {
-            self.files = self.context.files.after_call(config, self.files.as_ref());
+            self.files =
+                self.context
+                    .files
+                    .after_call(config, &node.typed.kind, self.files.as_ref());
         }
     }
 

@@ -82,7 +82,9 @@ impl PlanWork {
         if !context.graph.nodes[self.index?].tracks_files {
             return None;
         }
-        context.files.after_call(&task.config, task.files.as_ref())
+        context
+            .files
+            .after_call(&task.config, &self.typed.kind, task.files.as_ref())
     }
 
     /// Returns true if the provider takes a secret from elsewhere than the record says. Only an

@@ -215,7 +215,10 @@ impl ApplyRun<'_> {
     }
 
     /// Clears the refresh time of records. Returns the address and the reason for each failure.
-    async fn mark_all_for_refresh(&self, mut records: Vec<Arc<Versioned<Record>>>) -> Vec<String> {
+    pub(super) async fn mark_all_for_refresh(
+        &self,
+        mut records: Vec<Arc<Versioned<Record>>>,
+    ) -> Vec<String> {
         records.retain(|record| record.refreshed_at.is_some());
         let failure = async |record: &Arc<Versioned<Record>>| {
             let error = self.mark_for_refresh(record).await.err()?;
@@ -238,7 +241,15 @@ impl ApplyRun<'_> {
             refreshed_at: None,
             ..read.value.clone()
         };
+        self.rewrite(read, next).await
+    }
 
+    /// Writes a record outside of any step, whether this apply has its lock or not.
+    pub(super) async fn rewrite(
+        &self,
+        read: &Versioned<Record>,
+        next: Record,
+    ) -> Result<(), RunError> {
         if self.locks.contains_key(&read.addr) {
             let written = self.transaction.send(Append {
                 write: Write::Put(Box::new(next), Some(read.version.clone())),

@@ -25,7 +25,7 @@ struct Differences {
 }
 
 /// Returns the changes, and the outputs that are held because they wait for an undecided part.
-pub(super) async fn find(
+pub(in crate::planner) async fn find(
     context: &RunContext,
     findings: &PlanResults,
     options: &Options,

@@ -127,6 +127,10 @@ impl PlanRun<'_> {
         loop {
             self.queue_ready(propagation, scope, &mut queue).await?;
             self.start_waiting(&mut queue).await;
+            if self.active.is_idle() && drifted.is_empty() {
+                queue.add_inputs(self.inputs_of_loops_and_outputs(scope).await.into_iter());
+                self.start_waiting(&mut queue).await;
+            }
             if self.active.is_idle() {
                 return Ok(drifted);
             }

@@ -67,8 +67,9 @@ const PEER_FLAGS: [(&[&str], &str); 13] = [
     ),
 ];
 
-/// Commands of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_COMMANDS: [(&str, &str); 11] = [
+/// Commands that users know from their tools or guess from the manual, and what to do instead.
+const PEER_COMMANDS: [(&str, &str); 12] = [
+    ("seal", "\"pravo protect\" seals the state"),
     ("graph", "use \"pravo state graph\""),
     (
         "refresh",
@@ -98,7 +99,12 @@ const PEER_COMMANDS: [(&str, &str); 11] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 6] = [
+const IN_FOLDER: [(&[&str], &str); 8] = [
+    (&["-quick", "-fast"], "-minimal-refresh makes a quick plan"),
+    (
+        &["-all"],
+        "only init, plan, why, apply, destroy and drift take many roots",
+    ),
     (
         &["-auto-approve"],
         "leave it out: only apply, destroy and state rm ask for a confirmation",

@@ -288,6 +288,9 @@ pub(crate) struct Drift {
     /// Exit with 2 only for drift that the next plan would change something for
     #[arg(long, conflicts_with = "due")]
     pub(crate) changes_only: bool,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
 }
 
 /// Arguments of `apply`.

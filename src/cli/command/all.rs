@@ -20,7 +20,7 @@ use serde_json::json;
 use std::sync::Arc;
 
 /// Finds the roots, and connects their events to the screen.
-fn open(
+pub(super) fn open(
     context: &Context,
     flags: &AllRoots,
     planning: Option<&PlanningFlags>,

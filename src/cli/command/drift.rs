@@ -3,21 +3,19 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
+use crate::report::ManyRoots;
 use pravo_engine::{Drift, DriftOptions, Drifted, Error};
+use pravo_render::text::{counted, one_line};
+use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Failure> {
-    let limit = arguments.limit.map_or(usize::MAX, usize::from);
-    let mut options = DriftOptions::default();
-    options.due = arguments.due.then_some(limit);
-    options.cancel = context.cancel.clone();
     let report = context
         .project
-        .drift(&options)
+        .drift(&options(context, arguments))
         .inspect_err(|_| context.reporter.end_progress())?;
 
-    let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
-    let is_drift = report.changed.iter().any(counts);
+    let is_drift = counts_as_drift(&report, arguments);
     let mut document = document(&report);
     let mut code = if is_drift { Code::Changes } else { Code::Done };
     let errors = report.error.as_ref().map_or(&[][..], Error::diagnostics);
@@ -32,6 +30,71 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         .iter()
         .for_each(|error| context.reporter.diagnostic(error));
     Ok(code)
+}
+
+/// Runs `drift -all`. A failure outweighs drift in the exit code, since it may hide more.
+pub(super) fn run_in_all(context: &Context, arguments: &args::Drift) -> Result<Code, Failure> {
+    let screen = ManyRoots::new(context, false);
+    let roots = super::all::open(context, &arguments.roots, None, &screen)?;
+    let results = roots.drift(&options(context, arguments));
+
+    let mut summary = String::new();
+    let mut documents = Vec::new();
+    let (mut drifted, mut failed) = (0, 0);
+    for ((root, _), result) in roots.projects().zip(&results) {
+        let name = one_line(&root.dir);
+        let mut entry = json!({"dir": root.dir, "status": "unchanged"});
+
+        if let Ok(report) = result {
+            let is_drift = counts_as_drift(report, arguments);
+            summary += &format!("{name}: {}", text(report, is_drift));
+            entry["drift"] = document(report);
+            if is_drift {
+                entry["status"] = "drifted".into();
+                drifted += 1;
+            }
+        }
+
+        // A check may find drift first, and fail afterwards.
+        if let Err(error)
+        | Ok(Drift {
+            error: Some(error), ..
+        }) = result
+        {
+            screen.diagnostics(root, error.diagnostics());
+            summary += &format!("{name}: The check failed.\n");
+            entry["status"] = "failed".into();
+            entry["diagnostics"] = exit::entries(error.diagnostics()).into();
+            failed += 1;
+        }
+        documents.push(entry);
+    }
+
+    summary += &format!(
+        "\nChecked {}: {drifted} with drift, {failed} failed.\n",
+        counted(results.len(), "root")
+    );
+    context.report(&summary, &json!({"format": 1, "roots": documents}));
+    Ok(match (failed, drifted) {
+        (0, 0) => Code::Done,
+        (0, _) => Code::Changes,
+        _ => Code::Error,
+    })
+}
+
+fn options(context: &Context, arguments: &args::Drift) -> DriftOptions {
+    let limit = arguments.limit.map_or(usize::MAX, usize::from);
+    let mut options = DriftOptions::default();
+    options.due = arguments.due.then_some(limit);
+    options.cancel = context.cancel.clone();
+    options
+}
+
+fn counts_as_drift(report: &Drift, arguments: &args::Drift) -> bool {
+    report
+        .changed
+        .iter()
+        .any(|it| it.needs_change || !arguments.changes_only)
 }
 
 fn text(report: &Drift, is_drift: bool) -> String {
@@ -91,7 +154,7 @@ fn action(node: &Drifted) -> &'static str {
 
 fn document(report: &Drift) -> serde_json::Value {
     let changed = report.changed.iter().map(|node| {
-        serde_json::json!({
+        json!({
             "addr": node.address.as_str(),
             "gone": node.gone,
             "action": action(node),
@@ -99,7 +162,7 @@ fn document(report: &Drift) -> serde_json::Value {
             "reasons": node.reasons,
         })
     });
-    serde_json::json!({
+    json!({
         "total": report.total,
         "read": report.read,
         "due": report.due,

@@ -1,14 +1,17 @@
 //! Prints the closing lines of an apply.
 
 use crate::ui::Ui;
-use pravo_engine::Applied;
+use pravo_engine::{Applied, Project};
 use pravo_render::plan::policies_line;
 use pravo_render::text::counted;
 
 /// Prints the counts, and says what is left of a saved plan.
-pub(super) fn completion(ui: Ui, applied: &Applied) {
+pub(super) fn completion(ui: Ui, project: &Project, applied: &Applied) {
     if let Some(id) = &applied.transaction {
-        ui.say(&format!("\n{} [txn {id}]\n", counts(applied)));
+        ui.say(&format!(
+            "\n{} [txn {id}]\n",
+            counts_for(applied, project.is_terraform())
+        ));
     }
     remainder(ui, applied);
 }
@@ -73,8 +76,16 @@ pub(super) fn failure(ui: Ui, applied: &Applied) {
     }
 }
 
-/// Returns the line with the counts of an apply that has succeeded.
-pub(super) fn counts(applied: &Applied) -> String {
+/// Returns the line with the counts of an apply that has succeeded. In CUE the plan has imported.
+pub(super) fn counts_for(applied: &Applied, is_folder: bool) -> String {
+    if is_folder {
+        counts_with_imports(applied)
+    } else {
+        counts(applied)
+    }
+}
+
+fn counts(applied: &Applied) -> String {
     if !applied.is_destroy {
         let policies = policies_line(&applied.policies);
         return format!(

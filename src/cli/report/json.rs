@@ -20,6 +20,8 @@ pub(super) struct JsonReporter {
     redact: bool,
     /// True if outputs are listed with their types, as Terraform does.
     has_typed_outputs: bool,
+    /// True if the document of a failure has the field `valid`.
+    is_validation: bool,
 }
 
 impl JsonReporter {
@@ -30,6 +32,14 @@ impl JsonReporter {
             is_stream: false,
             redact,
             has_typed_outputs,
+            is_validation: false,
+        }
+    }
+
+    pub(super) fn of_validation(ui: Ui) -> Self {
+        Self {
+            is_validation: true,
+            ..Self::document(ui, false, false)
         }
     }
 
@@ -86,10 +96,10 @@ impl Reporter for JsonReporter {
         self.ui.result(&format!("{document:#}\n"));
     }
 
-    fn applied(&self, _: &Project, applied: &Applied) -> Result<(), Failure> {
+    fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {
         self.emit(events::of_applied(applied));
         self.emit(applied.superseded.as_deref().map(events::superseded));
-        applied::completion(self.ui, applied);
+        applied::completion(self.ui, project, applied);
         applied::next_steps(self.ui, applied);
         Ok(())
     }
@@ -123,7 +133,11 @@ impl Reporter for JsonReporter {
 
     fn failure(&self, failure: &Failure) -> Code {
         if !self.is_stream {
-            self.ui.result(&exit::document(failure));
+            let mut document = exit::document(failure);
+            if self.is_validation {
+                document["valid"] = false.into();
+            }
+            self.ui.result(&pretty_json(&document));
         }
         for error in &failure.errors {
             self.diagnostic(error);
@@ -140,6 +154,7 @@ impl Reporter for JsonReporter {
 fn validation_document(counts: &Declared, warnings: &[Diagnostic]) -> Value {
     let warnings = exit::entries(warnings);
     json!({
+        "valid": true,
         "exit_code": Code::Done as u8,
         "diagnostics": warnings,
         "resources": counts.managed,

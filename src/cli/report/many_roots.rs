@@ -4,6 +4,7 @@ use super::{applied, events, export};
 use crate::args::{FormatFlags, GlobalFlags};
 use crate::context::Context;
 
+use crate::progress::repeats::RepeatedWarnings;
 use crate::progress::{download, lines, steps};
 use crate::ui::Ui;
 use pravo_engine::roots::{Report, Root, RootEvent, RootReport, Roots};
@@ -28,6 +29,7 @@ struct Progress {
     done: usize,
     total: usize,
     spellings: HashMap<String, Spelling>,
+    repeats: HashMap<String, RepeatedWarnings>,
     downloads: download::Progress,
     /// The warnings so far. A root is planned again for its apply, and would repeat them.
     reported: HashSet<String>,
@@ -43,6 +45,7 @@ impl ManyRoots {
                 done: 0,
                 total: 0,
                 spellings: HashMap::new(),
+                repeats: HashMap::new(),
                 reported: HashSet::new(),
                 downloads: download::Progress::new(context.ui),
             }),
@@ -188,17 +191,24 @@ impl ManyRoots {
                 .map(|id| format!(" [txn {id}]"));
             self.line(
                 root,
-                &(applied::counts(applied) + &transaction.unwrap_or_default()),
+                &(applied::counts_for(applied, root.workspace.is_some())
+                    + &transaction.unwrap_or_default()),
             );
         }
     }
 
     fn project_event(&self, root: &Root, event: &Event, progress: &mut Progress) {
         let spelling = progress.spellings.entry(root.dir.clone()).or_default();
+        let repeats = progress.repeats.entry(root.dir.clone()).or_default();
+        self.diagnostics(root, &repeats.counts_at(event));
+
         let text = match event {
             Event::Diagnosed { diagnostic, .. } => {
                 let text = format!("{}: {}{}", root.dir, diagnostic.summary, diagnostic.detail);
-                if progress.reported.insert(text) {
+                let shows_all = self.is_stream || self.ui.verbose;
+                if progress.reported.insert(text)
+                    && (shows_all || !repeats.hold_back(event, spelling))
+                {
                     self.diagnostics(root, std::slice::from_ref(diagnostic));
                 }
                 return;

@@ -52,7 +52,7 @@ impl Reporter for TextReporter {
     }
 
     fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {
-        applied::completion(self.ui, applied);
+        applied::completion(self.ui, project, applied);
         if !applied.outputs.is_empty() {
             let outputs = if project.spelling().syntax.has_blocks() {
                 TypedOutputs::applied(project, applied, false).text(false)

@@ -89,6 +89,11 @@ pub(crate) fn back_up(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
     }
 }
 
+pub(crate) fn remove(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
+    std::fs::remove_file(real_path(storage, place))
+        .map_err(|error| Error::failed(format!("cannot delete {place}: {error}")))
+}
+
 /// Writes a text if the file has the `old` bytes, and returns false otherwise. The caller holds the
 /// lock.
 pub(crate) fn replace(

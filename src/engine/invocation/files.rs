@@ -39,7 +39,7 @@ impl Invocation {
     /// Returns the path from which a file or a directory of the specification is read.
     pub(crate) fn locate(&self, path: PathBuf) -> PathBuf {
         match &self.snapshot {
-            Some(snapshot) => snapshot.locate(&path),
+            Some(snapshot) => snapshot.locate(&self.platform.without_entered_links(path)),
             None => path,
         }
     }

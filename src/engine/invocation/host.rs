@@ -19,7 +19,15 @@ impl Host for Invocation {
     }
 
     fn start_directory(&self) -> String {
-        self.platform.working_dir.display().to_string()
+        self.platform.working_dir_as_entered().display().to_string()
+    }
+
+    fn root_as_entered(&self) -> String {
+        if self.provider_dir == self.platform.working_dir {
+            self.start_directory()
+        } else {
+            self.root()
+        }
     }
 
     fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {

@@ -24,7 +24,7 @@ pub(crate) const MAX_ROUNDS: usize = 10;
 #[derive(Clone, Default)]
 pub(crate) struct EarlierRounds {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
-    pub(super) began: Option<Time>,
+    pub(crate) began: Option<Time>,
     /// The nodes that were applied, with their revisions.
     pub(crate) revisions: Arc<BTreeMap<Address, Revision>>,
     pub(super) changes: Vec<Change>,

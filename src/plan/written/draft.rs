@@ -47,6 +47,16 @@ impl<'a> ConfigDraft<'a> {
         })
     }
 
+    /// Returns those of them that are numbers. A zero is often meant, as in `threshold = 0`.
+    pub fn zeros(&self) -> Vec<String> {
+        self.paths(|attribute, value| {
+            attribute.optional
+                && !attribute.computed
+                && is_blank(value)
+                && matches!(value, Data::Number(_))
+        })
+    }
+
     /// Returns the draft with more attributes.
     #[must_use]
     pub fn with(&self, paths: &[String]) -> Self {

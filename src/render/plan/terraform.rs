@@ -35,11 +35,14 @@ impl Notation for Terraform {
 
     fn push_diff(&self, out: &mut String, change: &Change) {
         let lifecycle = lifecycle_block(change);
-        let (mut block, sign) = if change.deferred() || has_diff(change) {
-            (
-                BlockDiff::of_change(change, self.block_style()),
-                glyph(change),
-            )
+
+        // A reviewer needs all attributes of an imported object to tell if it is the right one.
+        let is_import = change.planned_import().is_some();
+        let mut style = self.block_style();
+        style.verbose |= is_import;
+
+        let (mut block, sign) = if change.deferred() || has_diff(change) || is_import {
+            (BlockDiff::of_change(change, style), glyph(change))
         } else if lifecycle.is_empty() {
             return;
         } else {

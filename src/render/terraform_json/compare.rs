@@ -2,6 +2,9 @@
 //!
 //! A difference names attributes and never their values, so it can't show a secret.
 
+mod postponed;
+
+use postponed::PostponedReads;
 use pravo_model::Data;
 use pravo_model::json::type_to_json;
 use pravo_plan::{Change, Plan};
@@ -50,7 +53,9 @@ pub fn compare(plan: &Plan, ours: &Value, theirs: &Value) -> PlanComparison {
         "Terraform"
     };
     let changes = BTreeMap::from_iter(plan.changes.iter().map(|it| (it.address.as_str(), it)));
+    let state = &theirs["prior_state"]["values"]["root_module"];
     let [ours, theirs] = [ours, theirs].map(entries);
+    let postponed = PostponedReads::find(&ours, &theirs, state);
 
     let mut result = PlanComparison::default();
     for address in BTreeSet::from_iter(ours.keys().chain(theirs.keys())) {
@@ -68,21 +73,54 @@ pub fn compare(plan: &Plan, ours: &Value, theirs: &Value) -> PlanComparison {
         // With `-target` or `-destroy`, only pravo lists the other resources.
         let is_left_out =
             theirs.is_null() && !is_change(ours) && (!plan.seen.is_whole || plan.is_destroy());
-        let description = if is_left_out {
-            None
-        } else {
-            pair.difference(tool)
+        let found = match pair.difference(tool) {
+            _ if is_left_out => None,
+            Some(text) => Some((
+                text,
+                pair.intention(plan).or_else(|| postponed.intention(&pair)),
+            )),
+            None => pair.hidden_by_one(tool),
         };
-        result.changes += usize::from(is_change(ours) || description.is_some());
+        result.changes += usize::from(is_change(ours) || found.is_some());
         result
             .differences
-            .extend(description.map(|description| PlanDifference {
+            .extend(found.map(|(description, intended)| PlanDifference {
                 address: address.clone(),
                 description,
-                intended: pair.intention(plan),
+                intended,
             }));
     }
     result
+}
+
+/// Returns the variables that have different values in two plans.
+pub fn other_variables(ours: &Value, theirs: &Value) -> Vec<String> {
+    let variables = ours["variables"].as_object().into_iter().flatten();
+    variables
+        .filter(|(name, own)| is_other_input(&own["value"], &theirs["variables"][name]["value"]))
+        .map(|(name, _)| format!("var.{name}"))
+        .collect()
+}
+
+/// The other plan has a variable as it was given, and ours has it converted to its type. So a
+/// number may be a string there, an object may lack its defaults, and a set is in any order.
+fn is_other_input(ours: &Value, theirs: &Value) -> bool {
+    let text = |value: &Value| {
+        value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned)
+    };
+    match (ours, theirs) {
+        (Value::Object(ours), _) => ours
+            .iter()
+            .any(|(name, it)| is_other_input(it, &theirs[name])),
+        (Value::Array(ours), Value::Array(theirs)) => {
+            let is_new = |own| theirs.iter().all(|it| is_other_input(own, it));
+            ours != theirs && ours.iter().any(is_new)
+        }
+        (Value::Array(_) | Value::Null, _) | (_, Value::Null) => false,
+        _ => text(ours) != text(theirs),
+    }
 }
 
 /// Returns the changes of resources and outputs, by addresses that both tools agree on.
@@ -165,6 +203,30 @@ impl EntryPair<'_> {
         (!found.is_empty()).then(|| format!("{tool} and pravo differ in {}", found.join("; ")))
     }
 
+    /// Describes the new values that only one of the tools would hide from a log.
+    fn hidden_by_one(&self, tool: &str) -> Option<(String, Option<&'static str>)> {
+        let values = self.ours["change"]["after"]
+            .as_object()
+            .filter(|_| is_change(self.ours) && !self.is_output())?;
+        let only_in = |one: &Value, other: &Value| {
+            let [one, other] = [one, other].map(|it| &it["change"]["after_sensitive"]);
+            let hidden = values
+                .iter()
+                .filter(|(name, it)| hides_more(it, &one[name], &other[name]));
+            let names = Vec::from_iter(hidden.map(|(name, _)| name.as_str()));
+            (!names.is_empty()).then(|| names.join(", "))
+        };
+
+        if let Some(names) = only_in(self.theirs, self.ours) {
+            return Some((format!("only {tool} hides the value of {names}"), None));
+        }
+        let names = only_in(self.ours, self.theirs)?;
+        Some((
+            format!("only pravo hides the value of {names}"),
+            Some("a value that is made from a secret stays hidden"),
+        ))
+    }
+
     fn other_values(&self, side: &str, adjective: &str) -> Option<String> {
         let [theirs, ours] = [self.theirs, self.ours].map(|it| self.value(it, side));
         if theirs == ours {
@@ -229,6 +291,27 @@ impl EntryPair<'_> {
             }
             _ => None,
         }
+    }
+}
+
+/// Returns true if the first sensitive marks cover a part of a value that the second leave open.
+fn hides_more(value: &Value, marks: &Value, other: &Value) -> bool {
+    let is_marked = *marks == true;
+    match value {
+        _ if *other == true => false,
+        Value::Null => false,
+        Value::Object(fields) => fields.iter().any(|(name, it)| {
+            hides_more(
+                it,
+                if is_marked { marks } else { &marks[name] },
+                &other[name],
+            )
+        }),
+        Value::Array(items) => items
+            .iter()
+            .enumerate()
+            .any(|(at, it)| hides_more(it, if is_marked { marks } else { &marks[at] }, &other[at])),
+        _ => is_marked,
     }
 }
 

@@ -81,7 +81,7 @@ impl Folder {
             types: Some(types.collect()),
             ..std::mem::take(&mut self.declared)
         };
-        super::refresh_ages::assign(&mut self.declared);
+        super::refresh_ages::assign(&mut self.declared, configuration);
         self.waiting_imports = outline.waiting_imports.clone();
         self.indexes = found
             .recorded()
@@ -280,6 +280,8 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
         destroy_commands: node.has_destroy_commands.then(String::new),
         action_triggers: node.lifecycle.action_triggers.clone(),
         inherits_create_first: node.inherits_create_first,
+        has_unset_reads: node.has_unset_reads,
+        has_unset_reads_in_loop: node.has_unset_reads_in_loop,
         ..NodeExtras::default()
     };
     NodeDecl {

@@ -1,11 +1,22 @@
 //! Gives the nodes of a folder the ages that `refresh_ages` sets for their types and addresses.
 
 use crate::cue::view::nearest;
-use crate::{Declarations, NodeDecl};
+use crate::{Age, Declarations, NodeDecl};
 use pravo_model::terraform::InstanceName;
 use pravo_model::{Mode, Step};
+use pravo_terraform::Configuration;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// The endings of the data sources that say who is logged in.
+const OF_CALLER: [&str; 6] = [
+    "_caller_identity",
+    "_client_config",
+    "_client_openid_userinfo",
+    "_current_user",
+    "_iam_session_context",
+    "_cluster_auth",
+];
 
 /// How closely a key names a node. A later variant wins, and then a higher number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,13 +27,14 @@ enum Specificity {
 }
 
 /// Sets the age of each node that a key matches, and warns of the keys that match none.
-pub(super) fn assign(declared: &mut Declarations) {
+pub(super) fn assign(declared: &mut Declarations, configuration: &Configuration) {
     let ages = &declared.settings.refresh_ages;
     if ages.is_empty() {
         return;
     }
 
     let mut unused = BTreeSet::from_iter(ages.iter().map(|(key, _)| key.as_str()));
+    let mut of_caller = BTreeSet::new();
     for node in &mut declared.nodes {
         let Some(name) = name_of(node) else { continue };
         let parts = parts_of(&name);
@@ -43,7 +55,29 @@ pub(super) fn assign(declared: &mut Declarations) {
                 Arc::make_mut(node).extras.refresh = Some(age.clone());
             }
         }
+
+        let has_age = node
+            .extras
+            .refresh
+            .as_ref()
+            .is_some_and(|it| *it != Age::Always);
+        if has_age && name.mode == Mode::Data && OF_CALLER.iter().any(|it| name.kind.ends_with(it))
+        {
+            of_caller.insert(type_key);
+        }
     }
+
+    let file = declared.settings.file();
+    for kind in of_caller {
+        declared.warnings.push(format!(
+            "{file}: {kind} describes whoever runs pravo, so with an age in refresh_ages a plan may \
+             use another user's identity; remove that age"
+        ));
+    }
+
+    // A block that is switched off in this workspace is no mistake.
+    let blocks = configuration.types_and_blocks();
+    unused.retain(|key| !blocks.contains(*key));
 
     // A block that is not expanded yet may still match.
     if unused.is_empty() || !declared.open.is_empty() {
@@ -51,7 +85,6 @@ pub(super) fn assign(declared: &mut Declarations) {
     }
     let names = declared.nodes.iter().filter_map(|it| name_of(it));
     let known = BTreeSet::from_iter(names.flat_map(|it| [type_key(&it), it.block()]));
-    let file = declared.settings.file();
     for key in unused {
         declared.warnings.push(format!(
             "{file}: {key:?} in refresh_ages matches no resource or data source; {}",

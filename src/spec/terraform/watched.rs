@@ -46,7 +46,10 @@ impl Watched {
     /// to the machine and not to the checkout.
     fn note(&self, path: &str, prefix: &str, content: Sha256) {
         let path = Path::new(path);
-        let path = path.strip_prefix(self.inner.root()).unwrap_or(path);
+        let path = path
+            .strip_prefix(self.root())
+            .or_else(|_| path.strip_prefix(self.root_as_entered()))
+            .unwrap_or(path);
         if let Some(digests) = &mut *self.digests()
             && path.is_relative()
         {
@@ -60,6 +63,10 @@ impl Watched {
 impl Host for Watched {
     fn root(&self) -> String {
         self.inner.root()
+    }
+
+    fn root_as_entered(&self) -> String {
+        self.inner.root_as_entered()
     }
 
     fn start_directory(&self) -> String {

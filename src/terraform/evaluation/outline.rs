@@ -64,6 +64,10 @@ pub struct Node {
     pub has_destroy_commands: bool,
     /// True if a block with `create_before_destroy` depends on its block.
     pub inherits_create_first: bool,
+    /// True if anything may read one of its attributes that the configuration does not set.
+    pub has_unset_reads: bool,
+    /// True if a `count` or `for_each` reads one.
+    pub has_unset_reads_in_loop: bool,
 }
 
 /// An instance of a provider configuration.
@@ -189,6 +193,8 @@ impl Evaluation {
                 .iter()
                 .any(|it| it.when == ProvisionerPhase::Destroy),
             inherits_create_first: self.program.created_first.contains(&block),
+            has_unset_reads: self.program.unset_reads.by_anything.contains(&block),
+            has_unset_reads_in_loop: self.program.unset_reads.by_loops.contains(&block),
         })
     }
 

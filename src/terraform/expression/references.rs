@@ -10,6 +10,8 @@ pub(crate) struct Reference<'a> {
     pub(crate) root: &'a str,
     pub(crate) steps: Vec<Step<'a>>,
     pub(crate) expr: &'a Expr,
+    /// The attribute in `REFERENCE[*].NAME`.
+    pub(crate) of_each: Option<&'a str>,
 }
 
 /// A step as it is written.
@@ -37,7 +39,12 @@ impl<'a> Reference<'a> {
                 Kind::Index(base, key) => (base, Step::Index(key)),
                 Kind::Name(root) => {
                     steps.reverse();
-                    return Some(Self { root, steps, expr });
+                    return Some(Self {
+                        root,
+                        steps,
+                        expr,
+                        of_each: None,
+                    });
                 }
                 _ => return None,
             };
@@ -105,6 +112,17 @@ pub(crate) fn find(expr: &Expr) -> Vec<Reference<'_>> {
     finder.found
 }
 
+/// Returns the attribute with which the right side of a splat begins.
+fn first_attribute(mut each: &Expr) -> Option<&str> {
+    loop {
+        match &*each.kind {
+            Kind::Get(base, name) if matches!(*base.kind, Kind::Element) => return Some(name),
+            Kind::Get(base, _) | Kind::Index(base, _) | Kind::Splat(base, _) => each = base,
+            _ => return None,
+        }
+    }
+}
+
 #[derive(Default)]
 struct Finder<'a> {
     loops: Vec<&'a Loop>,
@@ -131,6 +149,17 @@ impl<'a> Finder<'a> {
 
         match &*expr.kind {
             Kind::Template(parts) => self.visit_parts(parts),
+            Kind::Splat(list, each) => {
+                self.visit(list);
+                if let Some(last) = self
+                    .found
+                    .last_mut()
+                    .filter(|it| std::ptr::eq(it.expr, list))
+                {
+                    last.of_each = first_attribute(each);
+                }
+                self.visit(each);
+            }
             Kind::For {
                 head,
                 key,

@@ -55,7 +55,7 @@ fn absolute(call: &Call<'_>) -> Result<Value> {
     let start = if path.starts_with('/') {
         String::new()
     } else {
-        call.scope.host().root()
+        call.scope.host().root_as_entered()
     };
     Ok(clean(&format!("{start}/{path}")).into())
 }

@@ -4,6 +4,7 @@
 //! As in Terraform, that includes text which is never evaluated, because modules rely on it for
 //! their order.
 
+use super::unset::UnsetRead;
 use super::uses::items;
 use crate::codes;
 use crate::configuration::{Configuration, ROOT};
@@ -35,6 +36,8 @@ pub(crate) struct Use {
     pub(super) span: Option<Span>,
     /// The key in `module.a[KEY]`, if it can be evaluated apart from the text around it.
     pub(crate) key: Option<Expression>,
+    /// Says if it reads an attribute of a resource that the text does not set.
+    pub(super) unset: UnsetRead,
 }
 
 /// The reason why one item uses another. On a way through several items, the last listed wins.

@@ -3,6 +3,7 @@
 use super::Program;
 use super::content::Content;
 use super::graph::{Need, Symbol, Use, Uses};
+use super::unset::UnsetRead;
 use crate::codes;
 use crate::configuration::ROOT;
 use crate::error::{Error, Errors, Result};
@@ -333,6 +334,7 @@ impl<'a> Finder<'a> {
                             need,
                             written_in: self.module,
                             span: Some(span),
+                            unset: UnsetRead::of(self.program, symbol, reference),
                             key: self
                                 .call_key(reference, &references)
                                 .map(|it| expression.part(it)),
@@ -486,6 +488,7 @@ impl<'a> Finder<'a> {
             written_in: self.module,
             span: None,
             key: None,
+            unset: UnsetRead::No,
         });
     }
 

@@ -180,3 +180,47 @@ fn the_most_specific_age_wins_and_an_idle_provider_is_not_started() {
         "refresh_ages.test_thing: want",
     );
 }
+
+#[test]
+fn neither_a_tag_nor_a_directory_of_sources_counts_as_a_path() {
+    let estate = applied(
+        r#"resource "test_thing" "web" {; name = "api"; tags = { Name = "app", Chart = "./chart" }; }"#,
+    );
+    for (file, reads) in [("app/main.py", 0), ("api/main.tf", 0), ("chart/values", 1)] {
+        estate.world.write(file, "# edited");
+        assert_eq!(calls(&estate, QUICK, "read"), reads, "{file}");
+    }
+}
+
+#[test]
+fn a_new_output_or_loop_refreshes_what_it_reads() {
+    let mut estate = applied(THINGS);
+    estate.rules = json!([{"call": "read", "name": "net", "set": {"mode": "open"}}]);
+
+    for (text, shown) in [
+        (
+            r#"output "mode" { value = test_thing.net.mode }"#,
+            r#""open""#,
+        ),
+        (
+            r#"resource "terraform_data" "alarm" { count = test_thing.net.mode == "open" ? 1 : 0 }"#,
+            "1 to add",
+        ),
+    ] {
+        estate.world.write("new.tf", text);
+        has(&estate.ends(0, QUICK), shown);
+        assert_eq!(calls(&estate, QUICK, "read"), 1, "{text}");
+    }
+}
+
+#[test]
+fn a_targeted_change_ends_the_age_of_its_data_source() {
+    let estate = applied(&THINGS.replace("other[0].name", "web.name"));
+    estate.world.write(
+        "pravo.hcl",
+        r#"refresh_ages = { "data.test_lookup" = "1d" }"#,
+    );
+
+    estate.ends(0, "apply -auto-approve -var size=2 -target test_thing.web");
+    assert_eq!(calls(&estate, "plan -var size=2", "data"), 1);
+}

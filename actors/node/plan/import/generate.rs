@@ -24,8 +24,8 @@ pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -
     let mut best = outcome(asked, object, &draft.config()).await;
 
     // Schemas do not say which attributes conflict, so a group that is refused is halved.
-    let computed = draft.computed();
-    let mut groups = vec![&computed[..]];
+    let wanted = [draft.computed(), draft.zeros()].concat();
+    let mut groups = vec![&wanted[..]];
     while let Some(group) = groups.pop().filter(|group| !group.is_empty()) {
         let larger = draft.with(group);
         let found = outcome(asked, object, &larger.config()).await;

@@ -4,7 +4,7 @@ use super::words::{Word, command_of, is_on};
 use std::path::PathBuf;
 
 /// The commands that have the flag.
-const COMMANDS: [&str; 5] = ["init", "plan", "why", "apply", "destroy"];
+const COMMANDS: [&str; 6] = ["init", "plan", "why", "apply", "destroy", "drift"];
 
 /// The flags that are for a single root.
 const REFUSED: [&str; 13] = [

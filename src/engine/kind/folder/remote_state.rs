@@ -183,6 +183,12 @@ fn manager_of(
         return Ok(Manager::Cue(location));
     };
 
+    // A file that nobody has asked for is only a copy, and hides fewer values than the records do.
+    let is_copy = file.is_none_or(|it| sync.has_published(&it.sha256));
+    if sync.publishes_by_default && !meta.sealed && is_copy {
+        return Ok(Manager::Folder(location));
+    }
+
     let Some(file) = file else {
         // Terraform may have destroyed all that was published there.
         if sync.expects_file() && sync.has_written() && !sync.is_ahead() {

@@ -3,11 +3,13 @@
 
 use super::Folder;
 use super::stored_file::read_tfstate;
+use crate::backend::local_file;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::invocation::write;
 use crate::kind::StateAccess;
 use crate::project::Project;
+use pravo_model::hash::sha256_hex;
 use pravo_model::meta::Cloud;
 use pravo_model::{Mode, StateLocation};
 use pravo_spec::Settings;
@@ -150,10 +152,14 @@ impl Workspaces {
 
         let context = &begin_in(&self.project, name);
         let settings = context.settings()?;
+        let mut own_copy = None;
         if let Some(place) = tfstate(&settings)
-            && read_tfstate(context, place)?.is_some()
+            && let Some(bytes) = read_tfstate(context, place)?
         {
-            return refuse(&format!("pravo never deletes {place}, so do that first"));
+            if !place.is_local() || !is_own_copy(context, &settings, &bytes)? {
+                return refuse(&format!("pravo never deletes {place}, so do that first"));
+            }
+            own_copy = Some(place);
         }
         let state = context.open_root(&settings, StateAccess::Show, None)?.state;
         let records = context.wait(state.records())?;
@@ -166,6 +172,9 @@ impl Workspaces {
             return refuse("its state is sealed or locked");
         }
 
+        if let Some(place) = own_copy {
+            local_file::remove(&context.storage, place)?;
+        }
         let objects = state.objects();
         let mut keys = Vec::new();
         for directory in DIRECTORIES {
@@ -199,6 +208,16 @@ impl Workspaces {
         }
         Ok(())
     }
+}
+
+/// Returns true if pravo has made a state file unasked, and Terraform has never written to it.
+fn is_own_copy(context: &Context, settings: &Settings, bytes: &[u8]) -> Result<bool, Error> {
+    let state = context.storage.open_as_stored(&settings.state)?;
+    Ok(super::take_over::sync_of(&state).is_some_and(|sync| {
+        sync.publishes_by_default
+            && sync.tfstate.is_none()
+            && sync.has_published(&sha256_hex(bytes))
+    }))
 }
 
 /// Returns the workspace of an operation. A saved plan stays with the one that it was made for.

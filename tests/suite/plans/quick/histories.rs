@@ -18,7 +18,13 @@ resource "local_file" "settings" {; filename = "out/settings"; content = "{}"; }
 data "local_file" "packed" { filename = local_file.settings.filename }
 resource "test_thing" "function" {; name = "function"; note = data.local_file.packed.content; }
 resource "time_rotating" "key" {; rfc3339 = var.since; rotation_minutes = 1; }
-resource "test_thing" "login" {; name = "login"; note = time_rotating.key.id; }"#;
+resource "test_thing" "login" {; name = "login"; note = time_rotating.key.id; }
+variable "address" { default = 0 }
+resource "test_thing" "server" { name = "server" }
+resource "test_thing" "address" {; name = "address"; note = test_thing.server.id; size = var.address; }
+resource "test_thing" "dns" {; name = "dns"; note = test_thing.server.mode; }
+data "test_lookup" "attached" { name = test_thing.address.name }
+resource "test_thing" "monitor" {; name = "monitor"; note = jsonencode(data.test_lookup.attached); }"#;
 
 /// The time from setting a rotation until it is due.
 const UNTIL_DUE: Duration = Duration::from_secs(2);
@@ -32,9 +38,12 @@ enum Event {
     FreshCheckout,
     TimePasses,
     TerraformApplies,
+    /// An apply of the address changes the server that it belongs to.
+    AttachAddress,
+    AddOutput,
 }
 
-const EVENTS: [Event; 7] = [
+const EVENTS: [Event; 9] = [
     Event::EditText,
     Event::EditVariable,
     Event::EditReadFile,
@@ -42,6 +51,8 @@ const EVENTS: [Event; 7] = [
     Event::FreshCheckout,
     Event::TimePasses,
     Event::TerraformApplies,
+    Event::AttachAddress,
+    Event::AddOutput,
 ];
 
 /// Lets an event happen. An edit writes `version`.
@@ -54,9 +65,16 @@ fn happen(estate: &mut Estate, event: Event, version: u64) {
         Event::EditNamedFile => {
             // The provider plans what it finds in the directory, as that of Helm does.
             world.write("chart/templates/version", version.to_string());
-            estate.rules =
-                json!([{"call": "plan", "name": "release", "set": {"mode": version.to_string()}}]);
+            set_rule(
+                estate,
+                json!({"call": "plan", "name": "release", "set": {"mode": version.to_string()}}),
+            );
         }
+        Event::AttachAddress => attach_address(estate, version),
+        Event::AddOutput => world.write(
+            "output.tf",
+            format!("output \"mode{version}\" {{ value = test_thing.server.mode }}"),
+        ),
         Event::FreshCheckout => {
             for ignored in ["out", ".cache"] {
                 std::fs::remove_dir_all(world.dir.join(ignored)).ok();
@@ -80,12 +98,52 @@ fn happen(estate: &mut Estate, event: Event, version: u64) {
     }
 }
 
-/// Returns what a plan would do to the resources.
+/// Puts a rule of the provider in place of the one for the same call.
+fn set_rule(estate: &mut Estate, rule: Value) {
+    let rules = estate.rules.as_array_mut().unwrap();
+    rules.retain(|it| it["call"] != rule["call"]);
+    rules.push(rule);
+}
+
+/// Applies a change of the address: as a whole, with a target, or with an error at its end.
+fn attach_address(estate: &mut Estate, form: u64) {
+    let address = estate.log().len();
+    estate
+        .world
+        .write("address.auto.tfvars", format!("address = {address}"));
+    let target = if form == 1 {
+        " -target test_thing.address"
+    } else {
+        ""
+    };
+    estate.ends(0, &format!("plan -minimal-refresh -out attach{target}"));
+
+    // The plan has seen the old values, and whatever reads from now on sees the new ones.
+    set_rule(
+        estate,
+        json!({"call": "read", "name": "server", "set": {"mode": address.to_string()}}),
+    );
+    set_rule(
+        estate,
+        json!({"call": "data", "set": {"answer": address.to_string()}}),
+    );
+    if form == 2 {
+        set_rule(
+            estate,
+            json!({"call": "apply", "name": "address", "error": "timeout"}),
+        );
+    }
+    estate.ends(i32::from(form == 2), "apply attach");
+    set_rule(estate, json!({"call": "apply"}));
+}
+
+/// Returns what a plan would do to the resources and outputs.
 fn changes(estate: &Estate, line: &str) -> Vec<Value> {
     let plan = estate.json(line);
     let all = plan["changes"].as_array().unwrap().iter();
     all.filter(|it| it["mode"] == "managed" && it["action"] != "no-op")
         .map(|it| json!([it["addr"], it["action"], it["after"]]))
+        .chain([plan["outputs"].clone()])
         .collect()
 }
 
@@ -105,6 +163,7 @@ proptest! {
         for event in [Event::EditText, Event::EditReadFile, Event::EditNamedFile] {
             happen(&mut estate, event, 0);
         }
+        estate.world.write("pravo.hcl", "refresh_ages = { \"data.test_lookup\" = \"1d\" }\npublish_tfstate = false");
         estate.ends(0, "init");
         estate.apply();
 
