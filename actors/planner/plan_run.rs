@@ -25,6 +25,7 @@ mod requests;
 mod rounds;
 mod select;
 mod sign_in;
+mod start_providers;
 mod stuck;
 mod undo;
 mod unrecorded;

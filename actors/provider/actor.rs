@@ -50,6 +50,11 @@ pub(crate) struct ProviderRef {
 }
 
 impl ProviderRef {
+    /// Begins to start the process. A failure is kept for the first node that needs it.
+    pub(crate) fn start(&self) {
+        tokio::task::spawn_local(self.acquire());
+    }
+
     /// Returns a handle of the running process. The request is sent before the future is polled.
     pub(crate) fn acquire(
         &self,

@@ -1,4 +1,4 @@
-//! Draws the CPU time of one plan as horizontal bars, for the README.
+//! Draws the elapsed time of one plan as horizontal bars, for the README.
 
 use std::fmt::{self, Write};
 

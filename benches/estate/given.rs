@@ -10,6 +10,9 @@ use std::fs;
 const PLAN: &str = "plan -no-color";
 const QUICK: &str = "plan -no-color -minimal-refresh";
 
+/// The data sources that must have no age, because they describe who is logged in.
+const OF_CALLER: [&str; 2] = ["aws_caller_identity", "aws_iam_session_context"];
+
 /// The directories that a fresh checkout lacks.
 const INSTALLED: [&str; 2] = [".terraform", ".pravo"];
 
@@ -31,7 +34,8 @@ pub(crate) fn run(words: &[String]) -> Result<()> {
 
     // pravo starts from OpenTofu's lock file and state file, in a bucket of its own.
     let state = peer.run("state pull")?;
-    let pravo = Tool::with_copy_of(peer.directory.path(), PRAVO, &cloud)?;
+    let binary = std::env::var("PRAVO_BENCH_BINARY").unwrap_or_else(|_| PRAVO.to_owned());
+    let pravo = Tool::with_copy_of(peer.directory.path(), &binary, &cloud)?;
     pravo.plant_tfstate(&state);
 
     let state: Value = serde_json::from_str(&state)?;
@@ -45,6 +49,17 @@ pub(crate) fn run(words: &[String]) -> Result<()> {
     peer.write_file(file, &edited)?;
     let theirs = peer.median(PLAN)?;
     print_row("OpenTofu", &theirs, None);
+
+    // Without a minimal refresh of its own, no refresh at all is the best that the peer could do.
+    let has_minimal = peer.run("plan -help")?.contains("-minimal-refresh");
+    let flag = if has_minimal {
+        "-minimal-refresh"
+    } else {
+        "-refresh=false"
+    };
+    let their_quick = peer.median(&format!("{PLAN} {flag}"))?;
+    print_row(&format!("OpenTofu, {flag}"), &their_quick, Some(&theirs));
+
     let row = |name: &str, words: &str| -> Result<Cost> {
         let cost = pravo.median(words)?;
         print_row(name, &cost, Some(&theirs));
@@ -57,11 +72,11 @@ pub(crate) fn run(words: &[String]) -> Result<()> {
     pravo.write_file(file, &text)?;
     pravo.run(APPLY)?;
     pravo.write_file(file, &edited)?;
-    row("pravo", PLAN)?;
+    let full = row("pravo", PLAN)?;
     let quick = row("pravo, minimal", QUICK)?;
 
     pravo.write_file("pravo.hcl", &ages(&state))?;
-    let with_ages = row("pravo, minimal, ages", QUICK)?;
+    row("pravo, minimal, ages", QUICK)?;
     row("pravo, -refresh=false", "plan -no-color -refresh=false")?;
 
     println!("a fresh job, with init");
@@ -81,18 +96,19 @@ pub(crate) fn run(words: &[String]) -> Result<()> {
 
     let bar = |name, cost: &Cost, is_peer| Bar {
         name,
-        seconds: cost.usage.cpu_seconds(),
+        seconds: cost.usage.seconds,
         is_peer,
     };
     let bars = [
         bar("tofu plan", &theirs, true),
+        bar("pravo plan", &full, false),
         bar("pravo, quick plan", &quick, false),
-        bar("with refresh ages", &with_ages, false),
         bar("fresh CI job: tofu", &their_job, true),
         bar("fresh CI job: pravo", &job, false),
     ];
-    let title =
-        format!("CPU time of a plan after one edit, in a folder with {resources} AWS resources");
+    let title = format!(
+        "Elapsed time of a plan after one edit, in a folder with {resources} AWS resources"
+    );
     fs::write(CHART, chart::svg(&title, &bars)?)?;
     println!("  The chart is in {CHART}");
     Ok(())
@@ -138,7 +154,7 @@ fn instances(state: &Value, mode: &str) -> usize {
 fn ages(state: &Value) -> String {
     let types = blocks(state, "data").filter_map(|it| it["type"].as_str());
     let lines = types
-        .filter(|it| it.starts_with("aws_"))
+        .filter(|it| it.starts_with("aws_") && !OF_CALLER.contains(it))
         .map(|it| format!("\"data.{it}\" = \"1d\"\n"));
     format!(
         "refresh_ages = {{\n{}}}\n",

@@ -8,6 +8,7 @@
 //!
 //! With `folder DIR FILE OLD NEW`, it applies a copy of DIR to the mock, replaces the first OLD in
 //! FILE, measures that plan and draws the README's chart. The apply runs the folder's provisioners.
+//! There, `PRAVO_BENCH_BINARY` names another build to measure, such as that of an archive.
 //!
 //! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
 //!
@@ -22,6 +23,7 @@
 mod chart;
 mod folder;
 mod given;
+mod latency;
 mod roots;
 mod tool;
 mod usage;

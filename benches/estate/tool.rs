@@ -16,6 +16,9 @@ use tempfile::{NamedTempFile, TempDir};
 /// The time that the bucket takes for each request.
 const LATENCY: Duration = Duration::from_millis(30);
 
+/// The time that the cloud takes for each request.
+const CLOUD_LATENCY: Duration = Duration::from_millis(100);
+
 /// A plan that takes fewer seconds is run five times, and the median counts.
 const SHORT: f64 = 10.0;
 
@@ -48,6 +51,7 @@ pub(crate) struct Cost {
 impl Cloud {
     pub(crate) fn start() -> Result<Self> {
         let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?;
+        let delayed = crate::latency::delayed(address, CLOUD_LATENCY)?;
         let log = NamedTempFile::new()?;
         let server = Command::new("moto_server")
             .args(["-H", "127.0.0.1", "-p", &address.port().to_string()])
@@ -58,7 +62,7 @@ impl Cloud {
 
         let mut cloud = Self {
             server,
-            endpoint: format!("http://{address}"),
+            endpoint: format!("http://{delayed}"),
             log,
         };
         while TcpStream::connect(address).is_err() {
@@ -187,7 +191,7 @@ impl<'a> Tool<'a> {
             runs.push(self.timed(words)?);
         }
 
-        runs.sort_by(|a, b| a.usage.cpu_seconds().total_cmp(&b.usage.cpu_seconds()));
+        runs.sort_by(|a, b| a.usage.seconds.total_cmp(&b.usage.seconds));
         Ok(runs.swap_remove(runs.len() / 2))
     }
 

@@ -5,6 +5,7 @@ use crate::error::InstallError;
 use crate::installer::Installer;
 use crate::web::shown;
 use crate::{Event, RemoteArchive, archive};
+use pravo_provider::package::KnownChecksum;
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -96,6 +97,8 @@ impl Installer<'_> {
         }
         if let Some(locked) = locked {
             self.check_locked(locked, &sums)?;
+            let known = KnownChecksum::of(staging.path(), || Ok(mine[1].clone()))?;
+            self.last_checksum.replace(Some(known));
             plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version)?;
         }
         if let Some(path) = archive.left {

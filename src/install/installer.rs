@@ -12,7 +12,7 @@ use pravo_model::proxy::ProxyRules;
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
 use pravo_provider::lock::{Lock, LockFile, Locked};
-use pravo_provider::package::{INSTALLED, cached_checksum};
+use pravo_provider::package::{INSTALLED, KnownChecksum, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
 use reqwest::Proxy;
 use std::cell::{OnceCell, RefCell};
@@ -122,6 +122,8 @@ pub struct Installer<'a> {
     pub(crate) platform: String,
     /// The providers that are done, with their origins.
     done: BTreeMap<Source, PluginOrigin>,
+    /// The checksum that was computed last, for the provider that is being installed.
+    pub(crate) last_checksum: RefCell<Option<KnownChecksum>>,
     web: OnceCell<HttpClient<'a>>,
     plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
@@ -156,6 +158,7 @@ impl<'a> Installer<'a> {
             before,
             platform: pravo_provider::package::platform(),
             done: BTreeMap::new(),
+            last_checksum: RefCell::default(),
             web: OnceCell::new(),
             plugin_dir: OnceCell::new(),
             services: RefCell::default(),
@@ -256,6 +259,7 @@ impl<'a> Installer<'a> {
 
         self.record(&source, wanted, locked)?;
         self.put_into_folder(&source)?;
+        self.cache_last_checksum(&source);
         self.done.insert(source, taken);
         Ok(taken)
     }
@@ -384,7 +388,27 @@ impl<'a> Installer<'a> {
 
     /// Returns the checksum of an unpacked package.
     pub(crate) fn checksum(&self, package: &Path) -> std::io::Result<String> {
-        cached_checksum(package, self.options.plugins.checksums.as_deref())
+        let cache = self.options.plugins.checksums.as_deref();
+        let known = KnownChecksum::of(package, || cached_checksum(package, cache))?;
+        Ok(self
+            .last_checksum
+            .borrow_mut()
+            .insert(known)
+            .sum()
+            .to_owned())
+    }
+
+    /// Spares the first start of an installed plugin from reading it again.
+    fn cache_last_checksum(&self, source: &Source) {
+        let plugins = &self.options.plugins;
+        if let (Some(known), Some(cache)) = (self.last_checksum.take(), &plugins.checksums)
+            && let Some(package) = find(&source.to_string(), "", plugins)
+                .ok()
+                .and_then(|it| it.package)
+        {
+            // If the files can't be read, that start says so.
+            known.cache_for(&package.directory, cache).ok();
+        }
     }
 
     /// Returns the package of a version that is on this machine and has a locked checksum: where

@@ -2,7 +2,7 @@
 
 mod cache;
 
-pub use cache::cached_checksum;
+pub use cache::{KnownChecksum, cached_checksum};
 
 use crate::Options;
 use crate::lock::LockFile;

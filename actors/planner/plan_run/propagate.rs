@@ -51,6 +51,7 @@ impl PlanRun<'_> {
 
         loop {
             let dirty = self.find_dirty(candidates).await?;
+            self.start_needed_providers().await;
             let messages = propagation.begin(&dirty, &drifted);
             self.deliver(messages, scope);
 

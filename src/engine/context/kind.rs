@@ -3,6 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
+use crate::kind::folder::compare::EarlyComparison;
 use crate::storage::RemoteStateError;
 use pravo_model::meta::Dialect;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
@@ -115,6 +116,7 @@ pub(crate) trait RootKind: Sync {
 pub(crate) struct FolderFacts {
     /// The dialect, once the state was asked.
     pub(crate) dialect: OnceLock<Dialect>,
+    pub(crate) comparison: Mutex<Option<EarlyComparison>>,
     /// The written settings.
     pub(crate) settings: OnceLock<Option<Settings>>,
     /// The server that keeps the workspaces, if there is one.

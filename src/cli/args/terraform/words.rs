@@ -54,7 +54,7 @@ pub(super) fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
 
 /// Returns true if a flag that pravo's grammar may lack needs a value.
 pub(super) fn takes_value(command: &str, name: &str) -> bool {
-    command == "init" && matches!(name, "only" | "except")
+    matches!(command, "init" | "drift") && matches!(name, "only" | "except")
         || table::find(command, name).is_some_and(|it| it.form == FlagForm::Value)
 }
 

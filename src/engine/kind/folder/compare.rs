@@ -30,6 +30,31 @@ pub(super) enum TfstateStatus {
     New(Box<TfstateContents>),
 }
 
+/// A comparison that the search for the dialect has made, and that a plan need not repeat.
+pub(crate) struct EarlyComparison {
+    pub(super) place: String,
+    pub(super) sync: TfstateSync,
+    pub(super) status: TfstateStatus,
+}
+
+impl EarlyComparison {
+    pub(super) fn keep(self, context: &Context) {
+        if let Ok(mut kept) = context.folder_facts.comparison.lock() {
+            *kept = Some(self);
+        }
+    }
+
+    /// Returns the result once. A changed sync record may know a newer file than was compared.
+    pub(super) fn take(
+        context: &Context,
+        place: &Tfstate,
+        sync: &TfstateSync,
+    ) -> Option<TfstateStatus> {
+        let early = context.folder_facts.comparison.lock().ok()?.take()?;
+        (early.place == place.to_string() && early.sync == *sync).then_some(early.status)
+    }
+}
+
 /// Returns the text of the state file, unless it is absent or has no bytes.
 pub(crate) fn read_text(
     context: &Context,

@@ -6,7 +6,7 @@
 //! The state can be found only by reading the folder. So what merely finds or shows the state
 //! reads it in the dialect that this machine knows.
 
-use super::compare::read_if_changed;
+use super::compare::{EarlyComparison, TfstateStatus, compare};
 use super::initialised::InitRecord;
 use super::take_over::sync_of;
 use super::{Folder, workspace};
@@ -127,14 +127,23 @@ impl Folder<'_> {
             .filter(|it| it.has_valid_workspace());
 
         // A file that is about to be taken over takes precedence over the sync record.
-        if let Some(tfstate) = tfstate.filter(|_| !sync.has_changes || sync.exported.is_some())
-            && let Some(file) = read_if_changed(self, tfstate, &sync)?
-            && sync.is_superseded_by(&file.stamp)
-            && file.dialect.is_some()
-        {
-            return Ok(file.dialect);
+        let mut dialect = self.recorded_dialect(&sync);
+        if let Some(tfstate) = tfstate.filter(|_| !sync.has_changes || sync.exported.is_some()) {
+            let status = compare(self, tfstate, &sync)?;
+            if let TfstateStatus::New(file) = &status
+                && sync.is_superseded_by(&file.stamp)
+            {
+                dialect = file.dialect.or(dialect);
+            }
+            let place = tfstate.to_string();
+            EarlyComparison {
+                place,
+                sync,
+                status,
+            }
+            .keep(self);
         }
-        Ok(self.recorded_dialect(&sync))
+        Ok(dialect)
     }
 
     /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once

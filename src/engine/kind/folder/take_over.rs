@@ -23,7 +23,8 @@
 use super::Folder;
 use super::backup::Backup;
 use super::compare::{
-    TfstateStatus, compare, conflict, missing, needs_file, read_if_changed, read_named,
+    EarlyComparison, TfstateStatus, compare, conflict, missing, needs_file, read_if_changed,
+    read_named,
 };
 use super::digest::DigestItem;
 use super::initialised::InitRecord;
@@ -239,7 +240,11 @@ impl Folder<'_> {
             Some(item) if access != StateAccess::Show => item.refuse_other_file(),
             _ => Ok(()),
         };
-        let file = match compare(self, place, &sync)? {
+
+        // What is about to be written must come from the newest version of the file.
+        let early =
+            EarlyComparison::take(self, place, &sync).filter(|_| access != StateAccess::Write);
+        let file = match early.map_or_else(|| compare(self, place, &sync), Ok)? {
             TfstateStatus::New(file) => *file,
             TfstateStatus::Missing if needs_file(backend, place, &sync) => {
                 return Err(Error::Stale(vec![missing(place, &self.commands())]));
