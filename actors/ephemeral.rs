@@ -17,6 +17,7 @@ use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, ClockAndRng, Data, Diagnostic, Entries, Event, Function, Operation};
 use pravo_plan::UsedEphemeral;
 use pravo_provider::{CallError, Opened};
+use pravo_spec::ResourceType;
 use pravo_spec::arguments;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -209,8 +210,7 @@ impl Ephemerals {
         let result = match &ephemeral.what {
             EphemeralKind::Variable => Ok(Data::Unknown),
             EphemeralKind::Ephemeral(resource_type, _) => {
-                self.open(ephemeral.address(), &resource_type.type_name, request)
-                    .await
+                self.open(ephemeral.address(), resource_type, request).await
             }
             EphemeralKind::Call(resource_type, _, function) => {
                 self.call(
@@ -249,13 +249,13 @@ impl Ephemerals {
     async fn open(
         &self,
         address: &Address,
-        type_name: &str,
+        resource_type: &ResourceType,
         request: &EphemeralCall,
     ) -> Result<Data, PluginError> {
         let Some(now) = &request.provider else {
             return Err(PluginError::refused("it has no provider"));
         };
-        let source = &self.graph.instances[&now.key].decl.source;
+        let (source, type_name) = (&resource_type.source, resource_type.type_name.as_str());
         let plugin = self.providers.of_instance(now, source).acquire().await;
         let plugin = plugin.map_err(|problem| {
             let error = not_ready(&now.key, problem, &self.graph.spelling);

@@ -65,12 +65,12 @@ impl Mocked {
         find(self.schema.types(mode), type_name)
     }
 
-    /// Returns the filler for a type. Without a mode, only an override gives it values.
+    /// Returns the filler for a type. That of an ephemeral resource has no mode.
     fn filler(&self, mode: Option<Mode>, type_name: &str) -> MockValueFiller<'_> {
         let Some((mock, address)) = self.run.mocks.find(&self.key) else {
             return MockValueFiller::new("", Values::default());
         };
-        let own = mode.and_then(|mode| mock.by_type.get(&(mode, type_name.to_owned())));
+        let own = mock.by_type.get(&(mode, type_name.to_owned()));
         MockValueFiller::new(address, own.unwrap_or(&mock.values).clone())
     }
 }

@@ -232,9 +232,14 @@ impl Bucket {
     ///
     /// # Errors
     /// Fails if KMS does not answer or refuses.
-    pub async fn decrypt(&self, key_id: &str, ciphertext: &str) -> Result<String, Error> {
-        let [key_id, ciphertext] = [key_id, ciphertext].map(str::to_owned);
-        self.run(async move |store| store.requests.decrypt(&key_id, &ciphertext).await)
+    pub async fn decrypt(
+        &self,
+        key_id: &str,
+        ciphertext: &str,
+        context: serde_json::Value,
+    ) -> Result<String, Error> {
+        let call = s3::JsonCall::decrypt(key_id, ciphertext, context);
+        self.run(async move |store| store.requests.decrypt(&call).await)
             .await
     }
 

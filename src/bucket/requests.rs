@@ -106,13 +106,12 @@ impl Requests {
     }
 
     /// Lets KMS decrypt a data key. Both keys are in base64.
-    pub(crate) async fn decrypt(&self, key_id: &str, ciphertext: &str) -> Result<String, Error> {
+    pub(crate) async fn decrypt(&self, call: &JsonCall) -> Result<String, Error> {
         let Service::S3(s3) = &self.service else {
             return Err(self.failed("decrypt a key for", "", "only AWS has KMS"));
         };
-        let call = JsonCall::decrypt(key_id, ciphertext);
         let answer = self
-            .repeat("decrypt a key for", "", |_| s3.call(&call))
+            .repeat("decrypt a key for", "", |_| s3.call(call))
             .await?;
         Ok(answer["Plaintext"].as_str().unwrap_or_default().to_owned())
     }

@@ -20,6 +20,7 @@ mod tls;
 pub use environment::Environment;
 use kit::Plugin;
 pub use serve::serve;
+pub use terraform::WITH_STORE;
 
 /// Returns the names of the bundled plugins, sorted.
 pub fn names() -> [&'static str; 6] {
@@ -48,6 +49,7 @@ pub fn plugin(name: &str, environment: &Environment) -> Option<Plugin> {
         "terraform" => Some(terraform::plugin()),
         "time" => Some(time::plugin()),
         "tls" => Some(tls::plugin()),
+        _ if name == WITH_STORE.0 => Some(terraform::plugin_with_store()),
         _ => None,
     }
 }

@@ -1,5 +1,7 @@
 //! The built-in provider of OpenTofu and Terraform, with `terraform_data`.
 
+mod store;
+
 use crate::kit::{Draft, Fault, Faults, Field, Object, Plugin, Presence, Resource, Shape};
 use crate::secure;
 use pravo_model::{Data, Type, json};
@@ -11,6 +13,21 @@ pub(crate) const VERSION: &str = "1.0.0";
 /// The plugin.
 pub(crate) fn plugin() -> Plugin {
     Plugin::new("terraform", VERSION).resource("terraform_data", shape(), TerraformData)
+}
+
+/// The name and the version of the plugin whose `terraform_data` has the block `store`.
+pub const WITH_STORE: (&str, &str) = ("terraform@1.16", "1.16.0");
+
+pub(crate) fn plugin_with_store() -> Plugin {
+    let Shape {
+        about, mut fields, ..
+    } = shape();
+    fields.push(store::field());
+    Plugin::new("terraform", WITH_STORE.1).resource(
+        "terraform_data",
+        Shape::new(about, fields),
+        TerraformData,
+    )
 }
 
 struct TerraformData;
@@ -84,6 +101,8 @@ fn with_sorted_sets(kind: &Type, value: &Data) -> Data {
 
 impl Resource for TerraformData {
     fn plan(&self, draft: &mut Draft<'_>) -> Result<(), Faults> {
+        store::plan(draft);
+
         let before = |name| draft.prior.map_or(&Data::Null, |prior| prior.get(name));
         for name in ["input", "triggers_replace"] {
             if has_same_value(before(name), draft.planned.get(name)) {
@@ -101,6 +120,10 @@ impl Resource for TerraformData {
         };
         draft.planned.set("output", output);
         Ok(())
+    }
+
+    fn take_write_only(&self, config: &Data, planned: &mut Data) {
+        store::fill(config, planned);
     }
 
     fn create(&self, planned: Object) -> Result<Object, Faults> {

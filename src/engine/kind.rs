@@ -164,6 +164,7 @@ fn to_save(inputs: Inputs, variables: BTreeMap<String, Data>) -> TerraformInputs
         workspace: inputs.workspace,
         time: inputs.plan_time,
         dialect: inputs.dialect,
+        release: inputs.release,
     }
 }
 

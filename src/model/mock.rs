@@ -25,8 +25,8 @@ pub struct Mock {
     pub target: Option<Address>,
     /// The values of a type that `by_type` does not have.
     pub values: Values,
-    /// The values of each type.
-    pub by_type: BTreeMap<(Mode, String), Values>,
+    /// The values of each type. That of an ephemeral resource has no mode.
+    pub by_type: BTreeMap<(Option<Mode>, String), Values>,
 }
 
 /// A choice of provider instances.

@@ -34,6 +34,9 @@ pub struct TfstateVersion {
     /// True if pravo has read it from a server itself, and was not given a pulled copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_from_server: bool,
+    /// The minor release that has written it, such as 16, if that gives old text a new result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<u32>,
 }
 
 impl TfstateVersion {

@@ -23,13 +23,18 @@ impl IgnoreRule {
     /// Returns the configuration with the ignored attributes copied from the prior object, so that
     /// the provider sees no difference in them. Without a prior object it is unchanged.
     pub fn keep(self, block: &Block, prior: &Data, config: &Data, ignored: &[Path]) -> Data {
-        if ignored.is_empty() || prior.is_null() {
+        let mut kept = if ignored.is_empty() || prior.is_null() {
             config.clone()
         } else if self == Self::Cue || covers_everything(block, ignored) {
             self.put_back(block, &configured(block, prior), config, ignored)
         } else {
             self.put_back(block, prior, config, ignored)
+        };
+
+        if self == Self::Terraform {
+            crate::gzip::keep_recorded(prior, &mut kept);
         }
+        kept
     }
 
     /// Returns `into` with the ignored parts copied from `from`.

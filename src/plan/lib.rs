@@ -13,6 +13,7 @@ pub mod cover;
 pub mod decide;
 pub mod document;
 pub mod drift;
+mod gzip;
 pub mod ignored;
 pub mod known_types;
 pub mod normal;

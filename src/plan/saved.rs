@@ -63,6 +63,9 @@ pub struct TerraformInputs {
     /// The dialect. Earlier releases knew only that of OpenTofu.
     #[serde(default)]
     pub dialect: Dialect,
+    /// The minor release of that tool, if the state names one that matters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<u32>,
 }
 
 impl PlanInputs {

@@ -403,8 +403,14 @@ fn unpacked(
 /// # Errors
 /// Returns a line that says why there is none.
 pub fn bundled(source: &Source, wanted: &Constraint, options: &Options) -> Result<Located, String> {
-    let mut plugins = options.bundled.iter();
-    let plugin = plugins.find(|plugin| plugin.name == source.kind);
+    // A further version of a plugin has an `@` in its name, and serves only if the first can't.
+    let is_allowed =
+        |plugin: &Bundled| Version::parse(&plugin.version).is_some_and(|it| wanted.allows(&it));
+    let versions = options
+        .bundled
+        .iter()
+        .filter(|it| it.name.split('@').next() == Some(&source.kind));
+    let plugin = versions.min_by_key(|it| !is_allowed(it));
     let public = match source.kind.as_str() {
         "terraform" => source.host == "terraform.io" && source.namespace == "builtin",
         _ => source.hosts().contains(&DEFAULT_HOST) && source.namespace == "hashicorp",
@@ -413,7 +419,7 @@ pub fn bundled(source: &Source, wanted: &Constraint, options: &Options) -> Resul
         .filter(|_| public)
         .ok_or("bundled: not among the plugins that pravo brings along")?;
     let version = &plugin.version;
-    if !Version::parse(version).is_some_and(|version| wanted.allows(&version)) {
+    if !is_allowed(plugin) {
         return Err(format!("bundled: only {version}"));
     }
     let program = options.own_binary.clone();

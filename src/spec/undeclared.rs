@@ -1,7 +1,7 @@
 //! Applies `moved` and `removed` blocks to the records that a root no longer declares.
 
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Mode, Syntax};
+use pravo_model::{Address, Mode, Position, Syntax};
 use pravo_terraform::{Fate, Moves};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -44,6 +44,14 @@ impl Undeclared {
                 address: call.address.join(&fate.address),
                 ..fate
             })
+        })
+    }
+
+    /// Returns the `action_trigger` that destroying the resource at an address would fire.
+    pub fn destroy_trigger(&self, address: &Address, type_name: &str) -> Option<Position> {
+        self.around(address).find_map(|(call, inner)| {
+            let name = InstanceName::parse(&inner, Mode::Managed, type_name)?;
+            call.moves.destroy_trigger(&name).cloned()
         })
     }
 

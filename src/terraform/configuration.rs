@@ -16,13 +16,15 @@ pub(crate) use inputs::{Given, automatic_files};
 pub use sketch::{RemoteBlocks, Sketch};
 
 use crate::convert::require;
-use crate::dialect::Rules;
+use crate::dialect::{Rules, TERRAFORM_16};
 use crate::error::{Error, Errors, Result};
 use crate::host::{Host, RemoteModule, Requirement};
 use crate::later;
 use crate::limits::{MAX_CALLS, MAX_MODULE_DEPTH};
 use crate::module::call::Call;
 use crate::module::names::Item;
+use crate::module::provider::BUILT_IN;
+use crate::module::resource::Resource;
 use crate::module::statement::Segment;
 use crate::module::{Module, files};
 use crate::moves::Moves;
@@ -57,7 +59,7 @@ pub struct Configuration {
     called_as: Option<String>,
     /// True if each block is checked once, for any values of the variables.
     pub(crate) is_validating: bool,
-    /// True if a module requires a release whose language pravo lacks.
+    /// True if a module requires Terraform 1.16 or a later release.
     needs_later_release: bool,
     /// The run of a test that it is made for.
     pub(crate) scenario: Option<Arc<crate::suite::Scenario>>,
@@ -234,6 +236,10 @@ impl Configuration {
         let mut parent = ROOT;
 
         while parent < self.modules.len() {
+            if let Err(error) = self.choose_providers(parent) {
+                recover(error.into())?;
+            }
+
             let text = Arc::clone(&self.modules[parent].text);
             for (index, call) in text.calls.iter().enumerate() {
                 let mut path = self.modules[parent].path.clone();
@@ -266,6 +272,19 @@ impl Configuration {
         self.needs_later_release = needs_later_release;
         self.warn_of_bare_removed_blocks();
         Ok(self)
+    }
+
+    /// Evaluates the variables in a module's `required_providers`. Two calls may pass different
+    /// values, so such a module gets a copy of its text.
+    fn choose_providers(&mut self, module: usize) -> Result<()> {
+        let text = Arc::clone(&self.modules[module].text);
+        for (name, required) in &text.required_providers {
+            if let Some(chosen) = required.evaluated(|it| Constants::new(self, module).text(it))? {
+                let own = Arc::make_mut(&mut self.modules[module].text);
+                own.required_providers.insert(name.clone(), chosen);
+            }
+        }
+        Ok(())
     }
 
     fn module_in(
@@ -303,10 +322,9 @@ impl Configuration {
 
     /// Returns the rules of its dialect.
     pub(crate) fn rules(&self) -> Rules {
-        Rules {
-            needs_later_release: self.needs_later_release,
-            ..Rules::of(self.inputs.dialect)
-        }
+        let mut rules = Rules::of_release(self.inputs.dialect, self.inputs.release);
+        rules.searches_for_null |= self.needs_later_release;
+        rules
     }
 
     /// Returns true if one of its files has a call of a function, or a text that looks like one.
@@ -371,6 +389,15 @@ impl Configuration {
         let mut all = BTreeMap::new();
         for module in &self.modules {
             module.add_requirements(&mut all);
+        }
+
+        // The new attribute would change every trigger that holds a whole `terraform_data`. So only
+        // a folder that has seen it, or asks for it, gets the built-in provider that has it.
+        let mut resources = self.modules.iter().flat_map(|it| &it.text.resources);
+        if let Some(built_in) = all.get_mut(BUILT_IN)
+            && (self.rules().has_store || resources.any(Resource::has_store))
+        {
+            built_in.versions.extend([format!(">= 1.{TERRAFORM_16}")]);
         }
         all
     }
@@ -518,15 +545,6 @@ fn read_called(
 ) -> Result<Module, Vec<Diagnostic>> {
     let mut errors = Errors::default();
     let module = Module::read(host, directory, files, &mut errors);
-    for import in &module.imports {
-        if let Some(error) = later::refusal("a called module", "import") {
-            errors.add(
-                error
-                    .at(import.span.clone())
-                    .with_help("move the block to the root"),
-            );
-        }
-    }
     errors.check()?;
     Ok(module)
 }

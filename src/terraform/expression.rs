@@ -81,7 +81,7 @@ pub(crate) struct Site {
     /// The number of templates that it is in.
     templates: usize,
     /// True if it is in an argument of `try` or `can`.
-    is_tried: bool,
+    pub(crate) is_tried: bool,
 }
 
 /// Evaluates an expression in a scope.

@@ -4,6 +4,7 @@
 //! the arguments on the result. So a function sees only what its [`Parameter`]s say that it takes,
 //! and most are a few lines. Each module adds its functions to the table in its `define`.
 
+mod assumptions;
 mod call;
 mod conversions;
 mod crypto;
@@ -39,6 +40,7 @@ use std::sync::LazyLock;
 
 static TABLE: LazyLock<Table> = LazyLock::new(|| {
     let mut table = Table::default();
+    assumptions::define(&mut table);
     conversions::define(&mut table);
     crypto::define(&mut table);
     csv::define(&mut table);
@@ -64,10 +66,8 @@ pub(crate) fn find(name: &str) -> Result<&'static Function> {
         "list" | "map" => Error::invalid(format!("the function {name} was removed"))
             .with_help(format!("use to{name}")),
 
-        _ => crate::later::function(name).unwrap_or_else(|| {
-            Error::new(codes::UNKNOWN_NAME, format!("there is no function {name}"))
-                .suggesting(name, TABLE.0.keys().map(String::as_str))
-        }),
+        _ => Error::new(codes::UNKNOWN_NAME, format!("there is no function {name}"))
+            .suggesting(name, TABLE.0.keys().map(String::as_str)),
     })
 }
 

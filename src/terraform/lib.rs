@@ -1,4 +1,4 @@
-//! Evaluates Terraform's language, as of Terraform 1.15 and OpenTofu 1.12.
+//! Evaluates Terraform's language, as of Terraform 1.17 and OpenTofu 1.13.
 //!
 //! A folder goes through three stages: a [`Configuration`] has its text, `program` checks that
 //! against the schemas of its providers, and an [`Evaluation`] gives its instances and their

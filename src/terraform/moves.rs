@@ -8,7 +8,7 @@ use crate::module::statement::{Segment, constant_address};
 use crate::source::Source;
 use crate::syntax::Expression;
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Mode, RecordedLifecycle, Step};
+use pravo_model::{Address, Mode, Position, RecordedLifecycle, Step};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -25,6 +25,9 @@ pub struct Moves {
     /// The `provider_meta` of each resource and data source that has one, as JSON. It is here
     /// because it also holds for an instance that its block no longer declares.
     provider_metas: HashMap<String, String>,
+    /// The `action_trigger` of each resource that has one for its destroy.
+    #[serde(default)]
+    destroy_triggers: HashMap<String, Position>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -78,6 +81,16 @@ impl Moves {
                     .get(&resource.provider.name.provider)
                 {
                     moves.provider_metas.insert(block.clone(), meta.clone());
+                }
+                if let Some(trigger) = resource
+                    .lifecycle
+                    .action_triggers
+                    .iter()
+                    .find(|it| it.on_destroy)
+                {
+                    moves
+                        .destroy_triggers
+                        .insert(block.clone(), trigger.span.start());
                 }
                 moves.declare(block, &resource.repeat, lifecycle);
             }
@@ -236,6 +249,15 @@ impl Moves {
             address: record_address(&address),
             lifecycle,
         }
+    }
+
+    /// Returns the trigger that destroying an instance would fire, also after a lowered `count`.
+    pub fn destroy_trigger(&self, name: &InstanceName) -> Option<&Position> {
+        if self.destroy_triggers.is_empty() {
+            return None;
+        }
+        self.destroy_triggers
+            .get(&without_keys(&self.after_moves(name)))
     }
 
     /// Returns the address that the `moved` blocks give a resource.

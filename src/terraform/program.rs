@@ -13,7 +13,7 @@ mod unset;
 pub(crate) mod uses;
 
 use crate::codes;
-use crate::configuration::{Configuration, ROOT};
+use crate::configuration::Configuration;
 use crate::error::{Error, Errors, Result};
 use crate::host::Installation;
 use crate::module::names::Item;
@@ -58,8 +58,8 @@ pub(crate) struct Linked {
     pub(crate) provider: Choice,
     /// The paths in `ignore_changes` that have an effect.
     pub(crate) ignored: Vec<AttributePath>,
-    /// The indexes of the root's `import` blocks that name it.
-    pub(crate) imports: Vec<usize>,
+    /// The `import` blocks that name it, those of outer modules first.
+    pub(crate) imports: Vec<Symbol>,
     /// For a `terraform_remote_state`, the outputs that its module reads.
     pub(crate) outputs_read: OutputNames,
 }
@@ -109,7 +109,9 @@ impl Program {
             program.resources.push(Vec::from_iter(linked));
         }
         errors.check()?;
-        program.link_imports()?;
+        for module in 0..program.configuration.modules.len() {
+            program.link_imports(module)?;
+        }
 
         let found = uses::find(&program)?;
         for (block, names) in found.outputs_read.values().flatten() {
@@ -245,10 +247,15 @@ impl Program {
         }
     }
 
-    fn link_imports(&mut self) -> Result<()> {
-        for (index, import) in self.configuration.text(ROOT).imports.iter().enumerate() {
+    fn link_imports(&mut self, own: usize) -> Result<()> {
+        for (index, import) in self.configuration.text(own).imports.iter().enumerate() {
+            if self.configuration.is_called() {
+                return Err(import
+                    .span
+                    .unsupported("import blocks in a module that CUE calls"));
+            }
             let Some((module, Item::Resource(target))) =
-                self.configuration.find_block(ROOT, &import.to)
+                self.configuration.find_block(own, &import.to)
             else {
                 return Err(import
                     .span
@@ -269,7 +276,9 @@ impl Program {
                     .span
                     .invalid(format!("{resource} has another provider")));
             }
-            self.resources[module][target].imports.push(index);
+            self.resources[module][target]
+                .imports
+                .push(Symbol::new(own, Item::Import(index)));
         }
         Ok(())
     }

@@ -39,6 +39,7 @@ impl Memory {
             declares_import_targets: false,
             workspace: "default".to_owned(),
             plan_time: self.now(),
+            release: None,
         };
         let host = Arc::new(self.clone());
         let root = Configuration::read_root(host.clone(), inputs)?;

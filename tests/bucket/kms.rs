@@ -22,6 +22,9 @@ pub(crate) fn answer(request: &Request) -> Option<Response> {
         }
         _ if question["KeyId"] != "alias/state" => "NotFoundException",
         "Decrypt" if question["CiphertextBlob"] != WRAPPED_KEY => "InvalidCiphertextException",
+        "Decrypt" if question["EncryptionContext"]["team"] == "another" => {
+            "InvalidCiphertextException"
+        }
         "Decrypt" | "GenerateDataKey" => {
             let keys = json!({"Plaintext": DATA_KEY, "CiphertextBlob": WRAPPED_KEY});
             return Some(Response::with_body(200, keys.to_string()));

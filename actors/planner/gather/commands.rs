@@ -3,6 +3,7 @@
 
 use super::Entries;
 use crate::evaluator::EvaluateCommands;
+use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;
 use crate::record_index::RecordIndex;
 use crate::run::{ErrorKind, RunError};
@@ -22,13 +23,7 @@ pub(super) async fn add(
     let graph = &context.graph;
     let mut without_commands = Vec::new();
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
-        if let Some(index) = index {
-            refuse_actions(
-                change,
-                &graph.nodes[*index].decl.extras.action_triggers,
-                &graph.spelling,
-            )?;
-        }
+        refuse_actions(graph, change, *index)?;
 
         let record = records.get(&change.address);
         let had_commands = record.is_some_and(|it| it.extras.destroy_commands.is_some());
@@ -89,24 +84,33 @@ pub(super) async fn add(
 }
 
 fn refuse_actions(
+    graph: &ResourceGraph,
     change: &Change,
-    triggers: &[ActionTrigger],
-    spelling: &Spelling,
+    index: Option<usize>,
 ) -> Result<(), RunError> {
     let fires = |trigger: &&ActionTrigger| match change.action {
         Action::Create | Action::Replace => trigger.on_create,
         Action::Update => trigger.on_update,
         _ => false,
     };
-    let Some(trigger) = triggers.iter().find(fires) else {
+    let mut triggers = index
+        .iter()
+        .flat_map(|it| &graph.nodes[*it].decl.extras.action_triggers);
+    let mut position = triggers.find(fires).map(|it| it.position.clone());
+    if position.is_none() && change.destroys() {
+        position = graph
+            .undeclared
+            .destroy_trigger(&change.address, &change.type_name);
+    }
+    let Some(position) = position else {
         return Ok(());
     };
 
     let mut error = Diagnostic::error(format!(
         "{}: its change would trigger an action, and pravo does not support actions yet",
-        spelling.of(&change.address)
+        graph.spell(&change.address)
     ));
-    error.add_position(trigger.position.clone());
+    error.add_position(position);
     error.add_help("take the action_trigger out or make its condition false, and run the action by other means");
     Err(RunError::of(ErrorKind::Failed, error))
 }

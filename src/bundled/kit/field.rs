@@ -89,6 +89,8 @@ pub struct Field {
     pub presence: Presence,
     /// Never shown.
     pub sensitive: bool,
+    /// True if its value reaches neither a plan nor the state.
+    pub write_only: bool,
     /// The advice to show if it is deprecated.
     pub deprecated: Option<&'static str>,
     /// The value where the configuration has none.
@@ -111,6 +113,7 @@ impl Field {
             whole: false,
             presence,
             sensitive: false,
+            write_only: false,
             deprecated: None,
             default: None,
             checks: Vec::new(),
@@ -128,6 +131,18 @@ impl Field {
             nested: sorted(nested),
             ..Self::new(name, kind, Presence::Optional)
         }
+    }
+
+    /// A nested block that may come once.
+    pub fn single_block(name: &'static str, nested: Vec<Field>) -> Self {
+        Self {
+            kind: object_type(&nested),
+            ..Self::blocks(name, nested)
+        }
+    }
+
+    fn is_list_of_blocks(&self) -> bool {
+        !self.nested.is_empty() && matches!(self.kind, Type::List(_))
     }
 
     /// An attribute that holds text.
@@ -224,10 +239,10 @@ impl Field {
 
     /// Returns its value when it is not set: null, or no blocks.
     pub fn absent(&self) -> Data {
-        if self.nested.is_empty() {
-            Data::Null
-        } else {
+        if self.is_list_of_blocks() {
             Data::List(Vec::new())
+        } else {
+            Data::Null
         }
     }
 
@@ -242,7 +257,7 @@ impl Field {
             ),
             computed: self.is_computed(),
             sensitive: self.sensitive,
-            write_only: false,
+            write_only: self.write_only,
             deprecated: self.deprecated.is_some(),
             description: self.about.to_owned(),
         }
@@ -343,7 +358,11 @@ fn block(fields: &[Field], about: &str) -> Block {
         fields.iter().partition(|field| field.nested.is_empty());
     let nested = |field: &Field| NestedBlock {
         name: field.name.to_owned(),
-        nesting: Nesting::List,
+        nesting: if field.is_list_of_blocks() {
+            Nesting::List
+        } else {
+            Nesting::Single
+        },
         block: block(&field.nested, field.about),
         min_items: 0,
         max_items: 0,

@@ -25,6 +25,9 @@ pub trait Resource: Send + Sync {
         Ok(())
     }
 
+    /// Fills in the planned values that come from write-only attributes, just before an apply.
+    fn take_write_only(&self, _config: &Data, _planned: &mut Data) {}
+
     /// Returns the warnings for creating the planned object.
     fn warnings(&self, _planned: &Object) -> Faults {
         Faults::default()

@@ -264,6 +264,13 @@ impl Plugin {
         }
     }
 
+    /// See [`Resource::take_write_only`].
+    pub fn take_write_only(&self, name: &str, config: &Data, planned: &mut Data) {
+        if let Some(kind) = self.resources.get(name) {
+            kind.behaviour.take_write_only(config, planned);
+        }
+    }
+
     /// Looks a managed resource up.
     pub fn read(&self, name: &str, state: &Data) -> ReadBack {
         let Some(kind) = self.resources.get(name) else {

@@ -164,7 +164,8 @@ pub(super) fn apply(
     let applied = || {
         let shape = known(plugin.resource_shape(name), name)?;
         let prior = data(request.prior_state.as_ref(), shape)?;
-        let planned = data(request.planned_state.as_ref(), shape)?;
+        let mut planned = data(request.planned_state.as_ref(), shape)?;
+        plugin.take_write_only(name, &data(request.config.as_ref(), shape)?, &mut planned);
         let applied = plugin.apply(name, &prior, &planned);
         let state = sent(&applied.state, &shape.object)?;
         Ok((state, applied.faults))

@@ -127,6 +127,14 @@ pub(super) fn translate(
             }
         }
     }
+
+    // `-refresh=true` only says that there is a refresh, and the other flag says how much.
+    if line
+        .iter()
+        .any(|it| it.trim_start_matches('-') == "minimal-refresh")
+    {
+        line.retain(|it| it != "--refresh=on");
+    }
     Ok(Some(TranslatedArgs {
         words: line,
         folder_words: translator.folder_words,

@@ -16,10 +16,13 @@ pub(super) fn run(context: &Context, command: Workspace) -> Result<Code, Failure
             let lines = names
                 .iter()
                 .map(|name| format!("{} {name}\n", if *name == current { '*' } else { ' ' }));
-            context.report(
-                &String::from_iter(lines),
-                &json!({"current": current, "workspaces": names}),
-            );
+
+            let mut document = json!({"current": current, "workspaces": names});
+            if context.global.prints_as_opentofu() {
+                let entry = |name| json!({"name": name, "is_current": name == &current});
+                document["workspaces"] = names.iter().map(entry).collect();
+            }
+            context.report(&String::from_iter(lines), &document);
             return Ok(Code::Done);
         }
         Workspace::Show => {

@@ -116,6 +116,8 @@ pub(crate) trait RootKind: Sync {
 pub(crate) struct FolderFacts {
     /// The dialect, once the state was asked.
     pub(crate) dialect: OnceLock<Dialect>,
+    /// The minor release that the state names, once it was asked.
+    pub(crate) release: OnceLock<Option<u32>>,
     pub(crate) comparison: Mutex<Option<EarlyComparison>>,
     /// The written settings.
     pub(crate) settings: OnceLock<Option<Settings>>,

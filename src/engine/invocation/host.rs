@@ -115,6 +115,7 @@ impl Invocation {
             declares_import_targets: false,
             workspace: "default".to_owned(),
             dialect: Dialect::default(),
+            release: None,
             plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
         }
     }

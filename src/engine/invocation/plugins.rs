@@ -11,15 +11,15 @@ pub(crate) const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
 pub(crate) fn places(invocation: &Invocation) -> Places {
     let platform = &invocation.platform;
     let host = &invocation.options.provider_host;
-    let names = pravo_bundled::names()
+    let usual = pravo_bundled::names()
         .into_iter()
+        .filter_map(|name| Some((name, pravo_bundled::version(name)?)));
+    let all = usual
+        .chain([pravo_bundled::WITH_STORE])
         .filter(|_| host.is_some());
-    let bundled = names.filter_map(|name| {
-        let version = pravo_bundled::version(name)?.to_owned();
-        Some(Bundled {
-            name: name.to_owned(),
-            version,
-        })
+    let bundled = all.map(|(name, version)| Bundled {
+        name: name.to_owned(),
+        version: version.to_owned(),
     });
 
     Places {

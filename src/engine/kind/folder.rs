@@ -50,8 +50,8 @@ use pravo_terraform::{Configuration, Inputs, Installation};
 use std::ops::{Deref, RangeInclusive};
 use std::sync::{Arc, MutexGuard, PoisonError};
 
-/// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
-const LANGUAGES: RangeInclusive<u32> = 11..=15;
+/// The minor releases, from OpenTofu 1.11 to Terraform 1.17, whose language pravo evaluates.
+const LANGUAGES: RangeInclusive<u32> = 11..=17;
 
 /// No release has had more patches than this.
 const MAX_PATCH: u32 = 20;
@@ -262,6 +262,7 @@ impl<'a> Folder<'a> {
             planned_values: self.planned.as_ref().map(|it| it.variables.clone()),
             workspace: workspace::of(self)?,
             dialect: self.dialect(),
+            release: self.release(),
             ..self.module_inputs()
         })
     }

@@ -110,9 +110,12 @@ pub(crate) fn export(
             "instances": Vec::from_iter(objects),
         }))
     });
+
+    // A job that gets only this file has to follow the same release.
+    let release = restored.stamp.release.map(|minor| format!("1.{minor}.0"));
     let file = json!({
         "version": 4,
-        "terraform_version": TERRAFORM_VERSION,
+        "terraform_version": release.as_deref().unwrap_or(TERRAFORM_VERSION),
         "serial": restored.stamp.serial,
         "lineage": restored.stamp.lineage,
         "outputs": outputs.in_terraform_form(),

@@ -42,8 +42,8 @@ impl Source {
         if !is_host(&host) {
             return Err(format!("{host:?} in the source {text:?} is not a host"));
         }
-        for part in [namespace, kind] {
-            if !is_label(part) {
+        for (part, label) in [(namespace, &*namespace.replace('_', "a")), (kind, kind)] {
+            if !is_label(label) {
                 return Err(format!("{part:?} in the source {text:?} is not a name"));
             }
         }

@@ -192,7 +192,7 @@ impl Reader {
         for field in self.children(test, "mock") {
             for mode in [Mode::Managed, Mode::Data] {
                 rest.by_type.insert(
-                    (mode, self.view.name(field).to_owned()),
+                    (Some(mode), self.view.name(field).to_owned()),
                     self.values(field)?,
                 );
             }

@@ -275,6 +275,8 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
         lifecycle: lifecycle(node),
         groups: node.edges.groups.clone(),
         awaited: node.awaited.clone(),
+        // No record shows that the input of a `store` has changed, so every plan has to ask.
+        refresh: node.has_store.then_some(crate::Age::Always),
         may_fail: node.is_in_check,
         has_provisioners: node.has_provisioners,
         destroy_commands: node.has_destroy_commands.then(String::new),

@@ -161,6 +161,6 @@ impl Scope for Constants<'_> {
 }
 
 fn too_early() -> Error {
-    Error::invalid("the source of a module and the backend may read only variables and locals")
+    Error::invalid("required_providers, the source of a module and the backend may read only variables and locals")
         .fatal()
 }

@@ -29,6 +29,8 @@ pub struct Inputs {
     pub plan_time: Time,
     /// The tool to follow where the two read a text differently.
     pub dialect: Dialect,
+    /// The minor release of that tool, if the state names one that matters.
+    pub release: Option<u32>,
     /// True if an import without a resource block gets an empty one, for `-generate-config-out`.
     pub declares_import_targets: bool,
 }

@@ -2,7 +2,6 @@
 
 use super::Evaluation;
 use super::frame::Frame;
-use crate::configuration::ROOT;
 use crate::convert::require;
 use crate::data::to_plain;
 use crate::error::{Error, Result};
@@ -10,12 +9,16 @@ use crate::expression::{Evaluator, pairs};
 use crate::module::names::Item;
 use crate::module::statement::{Import, Segment, instance_key};
 use crate::moves::record_address;
+use crate::program::graph::Symbol;
 use crate::value::{Entries, Value};
-use pravo_model::{Address, Data, Diagnostic, Type};
-use rustc_hash::FxHashSet;
+use pravo_model::{Address, Data, Diagnostic, Step, Type};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+/// The calls that lead to the module instance in which an address starts.
+type Calls = [(String, Option<Step>)];
 
 /// Returns the IDs of an import as an object, by their addresses. It is unknown if one of these is.
-pub(super) fn ids(import: &Import, frame: &Frame<'_>) -> Result<Value> {
+pub(super) fn ids(import: &Import, calls: &Calls, frame: &Frame<'_>) -> Result<Value> {
     let mut evaluator = Evaluator::new(Some(frame));
     let collection = match &import.for_each {
         Some(for_each) => evaluator.evaluate(for_each)?,
@@ -31,7 +34,7 @@ pub(super) fn ids(import: &Import, frame: &Frame<'_>) -> Result<Value> {
     for (turn, (key, value)) in elements.into_iter().enumerate() {
         let each = Value::iterator(key, value).marked(collection.marks());
         let Some((address, id)) =
-            evaluator.in_turn(turn, [("each", each)], |it| target(import, it))?
+            evaluator.in_turn(turn, [("each", each)], |it| target(import, calls, it))?
         else {
             return Ok(Value::unknown(Type::Dynamic));
         };
@@ -45,9 +48,14 @@ pub(super) fn ids(import: &Import, frame: &Frame<'_>) -> Result<Value> {
 /// Returns one address with its ID, if the address is known.
 fn target<'a>(
     import: &'a Import,
+    calls: &Calls,
     evaluator: &mut Evaluator<'a>,
 ) -> Result<Option<(Address, Value)>> {
-    let mut segments = Vec::new();
+    let mut segments = Vec::from_iter(calls.iter().cloned().map(|(name, key)| Segment {
+        kind: "module".to_owned(),
+        name,
+        key,
+    }));
     for Segment { kind, name, key } in &import.to {
         let key = key.as_ref().map(|it| evaluator.evaluate(it)).transpose()?;
         if key.as_ref().is_some_and(Value::is_unknown) {
@@ -97,7 +105,7 @@ impl Evaluation {
     /// Fails if the `import` block is wrong.
     pub fn import_id(&self, node: usize) -> Result<Data, Diagnostic> {
         for import in &self.linked_of(node).imports {
-            let ids = self.item(ROOT, Item::Import(*import))?;
+            let ids = self.ids_around(self.tree.nodes[node].instance, *import)?;
             let Some(ids) = ids.entries() else {
                 return Ok(Data::Unknown);
             };
@@ -108,13 +116,23 @@ impl Evaluation {
         Ok(Data::Null)
     }
 
+    /// Evaluates an import in that instance of its module which is, or calls, this one.
+    fn ids_around(&self, instance: usize, import: Symbol) -> Result<Value> {
+        let mut callers = self.tree.ancestors(instance);
+        let own = callers.find(|it| self.tree.instances[*it].module == import.module);
+        self.item(
+            own.expect("an import names only blocks at or below its module"),
+            import.item,
+        )
+    }
+
     /// Returns true if it is known which instances of a resource are imported. Until then none is
     /// declared, or it would be created.
     pub(super) fn are_imports_decided(&self, instance: usize, resource: usize) -> Result<bool> {
         for import in
             &self.program.resources[self.tree.instances[instance].module][resource].imports
         {
-            if self.item(ROOT, Item::Import(*import))?.is_unknown() {
+            if self.ids_around(instance, *import)?.is_unknown() {
                 return Ok(false);
             }
         }
@@ -124,14 +142,19 @@ impl Evaluation {
     /// Returns the nodes that are imported, and the IDs of the imports into undecided blocks. An ID
     /// that is not known is `None`.
     pub(super) fn imports(&self) -> Result<(FxHashSet<usize>, Vec<Option<String>>)> {
-        let mut nodes = FxHashSet::default();
-        let mut waiting = Vec::new();
         if self.is_validating() {
-            return Ok((nodes, waiting));
+            return Ok(Default::default());
         }
 
-        for (index, import) in self.text_of(ROOT).imports.iter().enumerate() {
-            let ids = match self.item(ROOT, Item::Import(index)) {
+        let mut importers = FxHashMap::default();
+        let mut waiting = Vec::new();
+        let blocks = (0..self.tree.instances.len()).flat_map(|instance| {
+            let imports = self.text_of(instance).imports.iter().enumerate();
+            imports.map(move |(index, import)| (instance, index, import))
+        });
+
+        for (instance, index, import) in blocks {
+            let ids = match self.item(instance, Item::Import(index)) {
                 Err(error) if self.tree.undecided.is_empty() => return Err(error),
                 other => other.ok(),
             };
@@ -150,7 +173,8 @@ impl Evaluation {
                     })
                 };
                 match self.tree.by_address.get(address.as_str()) {
-                    Some(node) if nodes.insert(*node) => {}
+                    // A caller may import to the same address as its module, and then wins.
+                    Some(node) if importers.insert(*node, instance) != Some(instance) => {}
                     Some(_) => {
                         return Err(import.span.invalid(format!("{address} is imported twice")));
                     }
@@ -163,6 +187,14 @@ impl Evaluation {
                 }
             }
         }
-        Ok((nodes, waiting))
+
+        // A call whose instances are not known yet may import anything.
+        let modules = &self.configuration().modules;
+        if !self.tree.undecided.is_empty()
+            && modules.iter().skip(1).any(|it| !it.text.imports.is_empty())
+        {
+            waiting.push(None);
+        }
+        Ok((importers.into_keys().collect(), waiting))
     }
 }

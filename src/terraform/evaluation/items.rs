@@ -60,7 +60,11 @@ impl Evaluation {
             Item::Provider(index) => keys(text.providers[index].for_each.as_ref(), &frame),
             Item::Resource(index) => self.all_instances(instance, Item::ResourceKeys(index)),
             Item::Call(index) => self.all_instances(instance, Item::CallKeys(index)),
-            Item::Import(index) => super::imports::ids(&text.imports[index], &frame),
+            Item::Import(index) => super::imports::ids(
+                &text.imports[index],
+                &self.tree.instances[instance].path,
+                &frame,
+            ),
             Item::Check(_) => unreachable!("no reference can name a check"),
         }
     }

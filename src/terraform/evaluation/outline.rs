@@ -58,6 +58,8 @@ pub struct Node {
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub is_in_check: bool,
+    /// True for a `terraform_data` with a `store` block.
+    pub has_store: bool,
     /// True if its block has provisioners.
     pub has_provisioners: bool,
     /// True if one of them has `when = destroy`.
@@ -192,6 +194,7 @@ impl Evaluation {
                 .provisioners
                 .iter()
                 .any(|it| it.when == ProvisionerPhase::Destroy),
+            has_store: resource.has_store(),
             inherits_create_first: self.program.created_first.contains(&block),
             has_unset_reads: self.program.unset_reads.by_anything.contains(&block),
             has_unset_reads_in_loop: self.program.unset_reads.by_loops.contains(&block),

@@ -58,12 +58,11 @@ impl<'a> Evaluator<'a> {
                 Some((provider, function)) => Callee::OfProvider(provider, function),
                 // A module may ask with `try` whether its tool has such a function.
                 None if self.site.is_tried
-                    && !scope.rules().needs_later_release
-                    && crate::later::function(name).is_some() =>
+                    && !scope.rules().has_opentofu_13
+                    && name.starts_with("assume") =>
                 {
-                    return Err(Error::invalid(format!(
-                        "only OpenTofu 1.13 has the function {name}"
-                    )));
+                    functions::find(name)?;
+                    return Err(crate::later::too_new(name, "OpenTofu 1.13"));
                 }
                 None => Callee::BuiltIn(functions::find(name)?),
             },

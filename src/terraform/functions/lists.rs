@@ -127,14 +127,9 @@ fn has(items: &[Value], wanted: &Value) -> Value {
 }
 
 fn contains(call: &Call<'_>) -> Result<Value> {
-    if call[1].is_null() {
+    if call[1].is_null() && call.site.is_tried && !call.scope.rules().searches_for_null {
         let releases = "OpenTofu 1.13 and Terraform 1.16";
-        return Err(crate::later::argument(
-            call.scope.rules(),
-            1,
-            "a search for null",
-            releases,
-        ));
+        return Err(crate::later::too_new("a search for null", releases).in_argument(1));
     }
     if call[0].has_unknown_shape() {
         return Ok(Value::maybe(None).not_null());

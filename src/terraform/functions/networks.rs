@@ -178,27 +178,27 @@ fn subnets(call: &Call<'_>) -> Result<Value> {
     let mut made: Vec<Network> = Vec::new();
     for at in 1..call.arguments.len() {
         let new_bits = call.count(at)?;
-        if (MAX_NEW_BITS + 1..=network.host_bits).contains(&new_bits) {
-            let what = format!("adding more than {MAX_NEW_BITS} bits");
-            return Err(crate::later::argument(
-                call.scope.rules(),
-                at,
-                &what,
-                "OpenTofu 1.13",
-            ));
-        }
-        let most = MAX_NEW_BITS.min(network.host_bits);
-        if !(1..=most).contains(&new_bits) {
+        if !(1..=network.host_bits).contains(&new_bits) {
             return Err(Error::argument(
                 at,
-                format!("want 1 to {MAX_NEW_BITS} bits that the network has left"),
+                format!(
+                    "want 1 to {} bits, which the network has left",
+                    network.host_bits
+                ),
             ));
+        }
+        if new_bits > MAX_NEW_BITS && call.site.is_tried && !call.scope.rules().has_opentofu_13 {
+            let what = format!("adding more than {MAX_NEW_BITS} bits");
+            return Err(crate::later::too_new(&what, "OpenTofu 1.13").in_argument(at));
         }
 
         let after = |previous: &Network| {
-            ((previous.last() - network.first) >> (network.host_bits - new_bits)) + 1
+            ((previous.last() - network.first) >> (network.host_bits - new_bits)).checked_add(1)
         };
-        let subnet = network.subnet(new_bits, made.last().map_or(0, after).into());
+        let subnet = made
+            .last()
+            .map_or(Some(0), after)
+            .and_then(|it| network.subnet(new_bits, it.into()));
         made.push(
             subnet.ok_or_else(|| Error::argument(at, "the network has no room for this subnet"))?,
         );

@@ -1,7 +1,7 @@
 //! Reads the `action_trigger` blocks of a resource.
 
 use crate::error::Result;
-use crate::later;
+use crate::expression::references;
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 
@@ -10,6 +10,7 @@ pub(crate) struct ActionTrigger {
     pub(crate) span: Span,
     pub(crate) on_create: bool,
     pub(crate) on_update: bool,
+    pub(crate) on_destroy: bool,
     pub(crate) condition: Option<Expression>,
 }
 
@@ -21,12 +22,12 @@ impl ActionTrigger {
     }
 
     fn read(mut block: Block) -> Result<Self> {
-        block.body.refuse_later_features("action_trigger")?;
         block.require("actions")?;
         let mut trigger = Self {
             span: block.span.clone(),
             on_create: false,
             on_update: false,
+            on_destroy: false,
             condition: block.body.take_value("condition")?,
         };
 
@@ -34,15 +35,34 @@ impl ActionTrigger {
             match event.keyword().unwrap_or_default() {
                 "before_create" | "after_create" => trigger.on_create = true,
                 "before_update" | "after_update" => trigger.on_update = true,
-                other => {
-                    let wanted = "want before_create, after_create, before_update or after_update";
-                    return Err(match later::refusal("action_trigger", other) {
-                        Some(error) => error.at(event.span()),
-                        None => event.span().invalid(wanted),
-                    });
+                "before_destroy" | "after_destroy" => trigger.on_destroy = true,
+                _ => {
+                    return Err(event
+                        .span()
+                        .invalid("want before_ or after_, followed by create, update or destroy"));
                 }
             }
         }
+        if let Some(condition) = trigger.condition.as_ref().filter(|_| trigger.on_destroy) {
+            return Err(condition
+                .span()
+                .invalid("a trigger of a destroy can't have a condition"));
+        }
+        if let Some(choice) = block.body.take("on_failure")
+            && !matches!(
+                choice.unquoted()?.keyword(),
+                Some("halt" | "continue" | "taint")
+            )
+        {
+            return Err(choice.span().invalid("want halt, continue or taint"));
+        }
+
+        // Triggers are evaluated before their object is planned, so such a condition may be true.
+        trigger.condition.take_if(|it| {
+            references::find(&it.expr)
+                .iter()
+                .any(|it| it.root == "self")
+        });
         block.body.finish()?;
         Ok(trigger)
     }

@@ -3,7 +3,7 @@
 use super::Module;
 use crate::data::to_plain;
 use crate::error::Result;
-use crate::expression::constant;
+use crate::expression::{constant, references};
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Kind;
@@ -47,6 +47,8 @@ pub(crate) struct RequiredProvider {
     pub(crate) version: Option<String>,
     /// The configurations that a caller has to pass.
     pub(crate) aliases: Vec<ProviderRef>,
+    /// The expressions of `source` and `version`, until their variables are known.
+    written: Option<[Option<Expression>; 2]>,
 }
 
 impl Module {
@@ -151,20 +153,46 @@ impl RequiredProvider {
         }
 
         let mut body = argument.value.as_body()?;
-        let source = body.take_text("source")?;
+        let written = [body.take_value("source")?, body.take_value("version")?];
+        let is_constant = written
+            .iter()
+            .flatten()
+            .all(|it| references::find(&it.expr).is_empty());
         let required = Self {
             span: Some(argument.span.clone()),
-            source: source.as_deref().map(full_source),
-            with_host: source.filter(|it| it.split('/').count() == 3),
-            version: body.take_text("version")?,
+            written: Some(written),
             aliases: body
                 .take_addresses("configuration_aliases")?
                 .iter()
                 .map(ProviderRef::read)
                 .collect::<Result<_>>()?,
+            ..Self::default()
         };
         body.finish()?;
+
+        if is_constant && let Some(known) = required.evaluated(|it| it.text().map(Some))? {
+            return Ok(known);
+        }
         Ok(required)
+    }
+
+    /// Returns the entry with its source and version, unless it has them already.
+    pub(crate) fn evaluated(
+        &self,
+        text_of: impl Fn(&Expression) -> Result<Option<String>>,
+    ) -> Result<Option<Self>> {
+        let Some([source, version]) = &self.written else {
+            return Ok(None);
+        };
+
+        let source = source.as_ref().map_or(Ok(None), &text_of)?;
+        Ok(Some(Self {
+            source: source.as_deref().map(full_source),
+            with_host: source.filter(|it| it.split('/').count() == 3),
+            version: version.as_ref().map_or(Ok(None), &text_of)?,
+            written: None,
+            ..self.clone()
+        }))
     }
 }
 

@@ -75,6 +75,13 @@ pub(crate) enum Repeat {
 }
 
 impl Resource {
+    /// Returns true for a `terraform_data` with a `store` block. In JSON that is an argument.
+    pub(crate) fn has_store(&self) -> bool {
+        let blocks = self.body.blocks.iter().map(Block::generated_name);
+        let mut names = blocks.chain(self.body.arguments.iter().map(|it| it.name.as_str()));
+        self.kind == "terraform_data" && names.any(|it| it == "store")
+    }
+
     /// Returns the outputs that a reference to this `terraform_remote_state` reads.
     pub(crate) fn outputs_read_by(&self, reference: &Reference<'_>) -> OutputNames {
         // The first steps are the type, the name and the key of the block.
@@ -136,7 +143,6 @@ impl Resource {
         lifecycle.finish()?;
 
         resource.body.unescape()?;
-        resource.body.refuse_later_features(&resource.kind)?;
         Ok(resource)
     }
 

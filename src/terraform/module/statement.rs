@@ -170,9 +170,12 @@ pub(crate) fn address(expression: &Expression) -> Result<Vec<Segment<Expression>
     while !rest.is_empty() {
         let (kind, name, after) = match rest {
             _ if segments.last().is_some_and(|it| !it.is_module()) => return Err(wrong()),
-            [Name("data"), Name(kind), Name(name), after @ ..] => {
-                (format!("data.{kind}"), name, after)
-            }
+            [
+                Name(word @ ("data" | "ephemeral")),
+                Name(kind),
+                Name(name),
+                after @ ..,
+            ] => (format!("{word}.{kind}"), name, after),
             [Name("resource"), Name(kind), Name(name), after @ ..]
             | [Name(kind), Name(name), after @ ..] => ((*kind).to_owned(), name, after),
             _ => return Err(wrong()),
@@ -193,6 +196,17 @@ pub(crate) fn address(expression: &Expression) -> Result<Vec<Segment<Expression>
 }
 
 pub(crate) fn constant_address(expression: &Expression) -> Result<Vec<Segment>> {
+    let segments = constant_target(expression)?;
+    if segments.iter().any(|it| it.kind.starts_with("ephemeral.")) {
+        return Err(expression
+            .span()
+            .invalid("an ephemeral resource is not in the state"));
+    }
+    Ok(segments)
+}
+
+/// Like [`constant_address`], but it may also name an ephemeral resource.
+pub(crate) fn constant_target(expression: &Expression) -> Result<Vec<Segment>> {
     let mut segments = Vec::new();
     for Segment { kind, name, key } in address(expression)? {
         let key = key.map(|it| instance_key(&constant(&it)?).map_err(|error| error.at(it.span())));

@@ -124,7 +124,7 @@ impl<'a> Finder<'a> {
             Item::ResourceKeys(index) => {
                 self.read(text.resources[index].repeat.expression(), &[], Need::Value);
                 for import in &self.program.resources[self.module][index].imports {
-                    self.add(ROOT, Item::Import(*import), Need::Whole);
+                    self.add(import.module, import.item, Need::Whole);
                 }
             }
             Item::Resource(index) => self.resource(index),

@@ -1,10 +1,10 @@
-//! Reads `mock_provider` and the three kinds of override.
+//! Reads `mock_provider` and the overrides.
 
 use super::file::take_choice;
 use crate::error::Result;
 use crate::host::{FileKind, Host};
 use crate::module::files;
-use crate::module::statement::{Segment, constant_address};
+use crate::module::statement::{Segment, constant_target};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_model::Mode;
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct MockProvider {
     /// True for `override_during = apply`.
     pub(super) waits_for_apply: Option<bool>,
-    pub(super) defaults: BTreeMap<(Mode, String), Written>,
+    pub(super) defaults: BTreeMap<(Option<Mode>, String), Written>,
     pub(super) overrides: Vec<Override>,
 }
 
@@ -51,7 +51,11 @@ impl MockProvider {
 
     /// Adds the blocks of a body. Those that it has already win.
     fn add(&mut self, mut body: Body) -> Result<()> {
-        for (name, mode) in [("mock_resource", Mode::Managed), ("mock_data", Mode::Data)] {
+        for (name, mode) in [
+            ("mock_resource", Some(Mode::Managed)),
+            ("mock_data", Some(Mode::Data)),
+            ("mock_ephemeral", None),
+        ] {
             for block in body.take_blocks(name, 1)? {
                 let kind = (mode, block.labels.concat());
                 self.defaults
@@ -71,15 +75,17 @@ impl Override {
         for (name, argument) in [
             ("override_resource", "values"),
             ("override_data", "values"),
+            ("override_ephemeral", "values"),
             ("override_module", "outputs"),
         ] {
             for mut block in body.take_blocks(name, 0)? {
                 let written = block.require("target")?;
-                let target = constant_address(&written)?;
+                let target = constant_target(&written)?;
 
                 let wanted = match target.last() {
                     Some(last) if last.is_module() => "override_module",
                     Some(last) if last.kind.starts_with("data.") => "override_data",
+                    Some(last) if last.kind.starts_with("ephemeral.") => "override_ephemeral",
                     _ => "override_resource",
                 };
                 if name != wanted {

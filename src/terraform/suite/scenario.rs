@@ -156,7 +156,9 @@ impl Scenario {
     }
 
     fn mock_remote_states(&mut self, mock: &MockProvider, waits: bool) {
-        let defaults = mock.defaults.get(&(Mode::Data, REMOTE_STATE.to_owned()));
+        let defaults = mock
+            .defaults
+            .get(&(Some(Mode::Data), REMOTE_STATE.to_owned()));
         let values = defaults.map(|it| self.values(it, waits).0);
         self.mocked_state = Some(values.unwrap_or_else(|| Value::object([])));
     }

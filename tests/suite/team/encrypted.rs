@@ -203,6 +203,14 @@ method "aes_gcm" "main" { keys = key_provider.aws_kms.main }"#;
     folder.ends(0, "pravo init");
     folder.ends(0, "pravo plan -detailed-exitcode");
 
+    let with_context = blocks.replacen(
+        "  region",
+        "  encryption_context = { team = \"another\" }\n  region",
+        1,
+    );
+    folder.encrypt("net", &[&with_context, &state("aes_gcm.main", None)]);
+    has(&folder.ends(1, "pravo plan"), "InvalidCiphertext");
+
     let denied = json!({"__type": "AccessDeniedException"});
     kms.store().pages.insert("/", (400, denied.to_string()));
     has(&folder.ends(1, "pravo plan"), "pravo needs kms:Decrypt");

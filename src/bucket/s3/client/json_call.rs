@@ -61,12 +61,16 @@ impl JsonCall {
         }
     }
 
-    /// Decrypts a data key, which is given in base64.
-    pub(crate) fn decrypt(key_id: &str, ciphertext: &str) -> Self {
+    /// Decrypts a data key, which is given in base64. The encryption context may be null.
+    pub(crate) fn decrypt(key_id: &str, ciphertext: &str, context: Value) -> Self {
+        let mut question = json!({"KeyId": key_id, "CiphertextBlob": ciphertext});
+        if !context.is_null() {
+            question["EncryptionContext"] = context;
+        }
         Self {
             service: &KMS,
             action: "Decrypt",
-            question: json!({"KeyId": key_id, "CiphertextBlob": ciphertext}),
+            question,
         }
     }
 

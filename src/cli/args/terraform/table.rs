@@ -96,6 +96,12 @@ const FLAGS: &[Flag] = &[
     ),
     flag("force-copy", Switch, Folder, &["init"]),
     flag(
+        "format",
+        Value,
+        Refused("it came with Terraform 1.16; the graph is in DOT"),
+        &["graph"],
+    ),
+    flag(
         "from-module",
         Value,
         Refused("copy the module yourself"),
@@ -147,12 +153,24 @@ const FLAGS: &[Flag] = &[
     ),
     flag("platform", Value, Kept, &["providers lock"]),
     flag("plugin-dir", Value, Folder, &["init"]),
+    flag(
+        "policies",
+        Value,
+        Refused("it came with Terraform 1.17; -policy takes rules in CUE"),
+        PLANS,
+    ),
     flag("raw", Switch, Kept, &["output"]),
     flag("reconfigure", Switch, Folder, &["init"]),
     flag("recursive", Switch, Kept, &["fmt"]),
     flag("refresh", Switch, Kept, PLANS),
     flag("refresh-only", Switch, Kept, &["plan", "apply"]),
     flag("replace", Value, Kept, &["plan", "apply"]),
+    flag(
+        "scope",
+        Value,
+        Refused("it came with Terraform 1.16; the console is in the root module"),
+        &["console"],
+    ),
     flag("show-sensitive", Switch, Folder, PLANS),
     flag(
         "show-sensitive",

@@ -7,12 +7,24 @@ use pravo_engine::state::{Attribute, RecordedResource};
 use pravo_engine::{Error, State, Time};
 use pravo_render::Spelling;
 use pravo_render::text::{brief_span, json_value, label, with_version};
+use serde_json::Value;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
     let address = address(given)?;
     let state = context.project.state()?;
     let record = state.record(&address)?;
+    if context.global.json && context.global.prints_as_opentofu() {
+        let whole = state.to_terraform_json_with_secrets()?;
+        let mut document: Value =
+            serde_json::from_str(&record.to_json_text_with_secrets()).unwrap_or_default();
+        document["resource"] =
+            find_resource(&whole["values"]["root_module"], &record.terraform_address())
+                .cloned()
+                .into();
+        context.reporter.document(document);
+        return Ok(Code::Done);
+    }
     if context.global.json {
         context.ui.result(&record.to_json_text_with_secrets());
         return Ok(Code::Done);
@@ -36,6 +48,13 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
     };
     context.ui.result(&text);
     Ok(Code::Done)
+}
+
+/// Finds a resource in a module of `show -json`, or below it.
+fn find_resource<'a>(module: &'a Value, address: &str) -> Option<&'a Value> {
+    let list = |name: &str| module[name].as_array().into_iter().flatten();
+    let own = list("resources").find(|it| it["address"] == address);
+    own.or_else(|| list("child_modules").find_map(|it| find_resource(it, address)))
 }
 
 /// Returns a record as a block of Terraform's language.

@@ -36,8 +36,14 @@ impl Folder<'_> {
     /// Fails if the state can't be read.
     pub(crate) fn find_dialect(&self) -> Result<(), Error> {
         let known = &self.folder_facts.dialect;
-        if known.get().is_none() && self.given_dialect().is_none() {
-            let found = self.dialect_of_state(&self.settings()?)?;
+        if self.folder_facts.release.get().is_some()
+            || self.planned.is_some() && self.snapshot.is_none()
+        {
+            return Ok(());
+        }
+
+        let found = self.dialect_of_state(&self.settings()?)?;
+        if self.given_dialect().is_none() {
             let dialect = found.unwrap_or_else(|| self.dialect());
             known.get_or_init(|| dialect);
         }
@@ -55,6 +61,14 @@ impl Folder<'_> {
                 locked.dialect_of(locked.sources.iter())
             })
             .unwrap_or_default()
+    }
+
+    /// Returns the minor release whose results the folder follows, if that is a recent one.
+    pub(super) fn release(&self) -> Option<u32> {
+        match &self.planned {
+            Some(planned) => planned.release,
+            None => *self.folder_facts.release.get()?,
+        }
     }
 
     /// Returns the written settings. Whatever loads the folder reports their errors.
@@ -107,6 +121,13 @@ impl Folder<'_> {
     /// Notes in a state file that is about to be imported which tool has written it.
     pub(crate) fn decide_dialect(&self, file: &mut TfstateContents) {
         file.dialect = self.locked().dialect_of(file.providers.iter());
+
+        let minor = file
+            .release
+            .strip_prefix("1.")
+            .and_then(|it| it.split('.').next()?.parse().ok());
+        file.stamp.release =
+            minor.filter(|it| pravo_terraform::Rules::differ_in(file.dialect, *it));
     }
 
     fn given_dialect(&self) -> Option<Dialect> {
@@ -117,6 +138,7 @@ impl Folder<'_> {
         }
     }
 
+    /// Also notes the release.
     fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
         let state = self.storage.open_as_stored(&settings.state)?;
         let sync = sync_of(&state).cloned().unwrap_or_default();
@@ -128,12 +150,14 @@ impl Folder<'_> {
 
         // A file that is about to be taken over takes precedence over the sync record.
         let mut dialect = self.recorded_dialect(&sync);
+        let mut release = sync.tfstate.as_ref().and_then(|it| it.release);
         if let Some(tfstate) = tfstate.filter(|_| !sync.has_changes || sync.exported.is_some()) {
             let status = compare(self, tfstate, &sync)?;
             if let TfstateStatus::New(file) = &status
                 && sync.is_superseded_by(&file.stamp)
             {
                 dialect = file.dialect.or(dialect);
+                release = file.stamp.release;
             }
             let place = tfstate.to_string();
             EarlyComparison {
@@ -143,6 +167,7 @@ impl Folder<'_> {
             }
             .keep(self);
         }
+        self.folder_facts.release.get_or_init(|| release);
         Ok(dialect)
     }
 
@@ -254,7 +279,8 @@ impl Folder<'_> {
         {
             self.warn_once(format!(
                 "OpenTofu {} has written this state, and pravo's base64gzip gives the bytes of \
-                 releases before 1.13; resources that use it may be updated or replaced",
+                 releases before 1.13; an argument that is just its result stays as it is, but a \
+                 hash or a longer text that is made from it changes",
                 file.release
             ));
         }

@@ -157,7 +157,13 @@ impl Folder<'_> {
         let kms = self
             .storage
             .new_bucket(&kms_login(&key.settings, self.host())?, None)?;
-        let answer = self.wait(kms.decrypt(required("kms_key_id")?, &wrapped));
+        let context = key
+            .settings
+            .get("encryption_context")
+            .unwrap_or(&Data::Null);
+        let context = pravo_model::json::to_plain(context)
+            .map_err(|_| Error::failed("encryption_context: want a map of strings"))?;
+        let answer = self.wait(kms.decrypt(required("kms_key_id")?, &wrapped, context));
         Ok(decoded(&answer?)?)
     }
 }

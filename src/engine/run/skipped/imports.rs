@@ -17,8 +17,22 @@ pub(super) fn may_import_more(context: &Context, snapshot: &Snapshot, changed: &
         return files.any(|it| has_lost_line(snapshot, it, &["$import"]));
     }
 
-    let own = imports_in(&context.root).unwrap_or_default();
-    imports_in(&snapshot.locate(&context.root)).is_none_or(|it| !it.is_subset(&own))
+    // A module can import too, so each directory counts in which the commit had other blocks.
+    let has_imports = |file: &&PathBuf| {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        is_configuration_file(&name) && snapshot.text_of(file).contains("import {")
+    };
+    let located = snapshot.located();
+    let modules = changed
+        .iter()
+        .filter(has_imports)
+        .filter_map(|it| it.parent())
+        .filter(|it| located.contains(*it));
+
+    modules.chain([&*context.root]).any(|directory| {
+        let own = imports_in(directory).unwrap_or_default();
+        imports_in(&snapshot.locate(directory)).is_none_or(|it| !it.is_subset(&own))
+    })
 }
 
 /// Returns true if a commit has a line with one of these words that the checkout's file lacks.

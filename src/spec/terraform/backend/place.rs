@@ -207,7 +207,12 @@ impl Place {
 /// # Errors
 /// Returns a sentence if a setting is wrong or unsupported. It quotes no value.
 pub fn kms_login(settings: &Entries, host: &dyn Host) -> Result<BucketLocation, String> {
-    const OWN: [&str; 3] = ["kms_key_id", "key_spec", "encrypted_metadata_alias"];
+    const OWN: [&str; 4] = [
+        "kms_key_id",
+        "encryption_context",
+        "key_spec",
+        "encrypted_metadata_alias",
+    ];
 
     let mut of_s3 = Entries::from_iter([("bucket", "kms".into()), ("key", "kms".into())]);
     for (name, value) in settings {
