@@ -236,8 +236,10 @@ pub(crate) enum Command {
     /// Try expressions, one a line: of CUE in a CUE root, and else of Terraform
     #[command(after_help = "Example:\n  pravo console")]
     Console,
-    /// Show what an apply would do, or manage stored plans
-    #[command(after_help = "Example:\n  pravo plan -var-file prod.tfvars -out next.plan")]
+    /// Show what an apply would change
+    #[command(
+        after_help = "Example:\n  pravo plan -minimal-refresh\n  pravo plan -var-file prod.tfvars -out next.plan"
+    )]
     Plan(Plan),
     /// Say why each resource is changed or left alone
     #[command(after_help = "Example:\n  pravo why aws_instance.web")]
@@ -249,13 +251,15 @@ pub(crate) enum Command {
     #[command(after_help = "Example:\n  pravo view plan-3fa1c2")]
     View(View),
     /// Create, update and destroy resources to match the configuration
-    #[command(after_help = "Example:\n  pravo apply -reason 'more room for logs'")]
+    #[command(
+        after_help = "Example:\n  pravo apply -var-file prod.tfvars\n  pravo apply next.plan"
+    )]
     Apply(Apply),
     /// Destroy everything that the state records
     #[command(after_help = "Example:\n  pravo -C staging destroy")]
     Destroy(Destroy),
     /// Compare every recorded resource with its object and say what changed outside pravo
-    #[command(after_help = "Example:\n  pravo drift || echo 'somebody was faster'")]
+    #[command(after_help = "Example:\n  pravo drift -all -changes-only")]
     Drift(Drift),
     /// Import an existing object into a declared resource
     #[command(after_help = "Example:\n  pravo import aws_instance.web i-0abc123")]

@@ -127,14 +127,15 @@ fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/cue/specification.md");
     check("docs/cue/lifecycle.md");
     check("docs/reference/state-format.md");
-    check("docs/guides/plans.md");
     check("docs/guides/sealed.md");
     check("docs/guides/restore.md");
 }
 
 #[test]
 fn the_guide_on_reviews_can_be_followed() {
-    let page = read("docs/guides/review.md");
+    check("docs/guides/review.md");
+
+    let page = read("docs/guides/policies.md");
     let sections = page.split("\n## ").filter(|it| !it.contains("| conftest"));
     follow(&World::new("manual"), &String::from_iter(sections));
 }
@@ -142,18 +143,33 @@ fn the_guide_on_reviews_can_be_followed() {
 #[test]
 #[ignore = "needs conftest"]
 fn the_guide_on_reviews_can_be_followed_with_conftest() {
-    check("docs/guides/review.md");
+    check("docs/guides/policies.md");
 }
 
 #[test]
 fn the_guide_on_backends_can_be_followed() {
     check("docs/guides/state.md");
+    check("docs/guides/beside-terraform.md");
+}
+
+#[test]
+fn the_guides_on_plans_and_pipelines_can_be_followed() {
+    check("docs/guides/quick-plans.md");
+    check("docs/guides/saved-plans.md");
+    check("docs/guides/ci.md");
+    check("docs/reference/plans.md");
+}
+
+#[test]
+fn pravo_differs_as_the_manual_says() {
+    check("docs/start/differences.md");
 }
 
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn the_guide_on_jobs_can_be_followed_with_git() {
     check("docs/guides/jobs.md");
+    check("docs/guides/pull-requests.md");
 }
 
 #[test]
@@ -201,7 +217,7 @@ fn the_first_example_passes_its_tests() {
 
 #[test]
 fn the_tutorial_can_be_followed() {
-    follow(&readme::example(), &read("docs/start/tutorial.md"));
+    check("docs/start/tutorial.md");
 }
 
 #[test]

@@ -103,7 +103,7 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
     let job = world.dir.join(format!("job{number}"));
 
     // The download is the installed Terragrunt.
-    let install = steps[1]["run"].as_str().unwrap();
+    let install = steps[2]["run"].as_str().unwrap();
     let install = format!("TERRAGRUNT=file://$(command -v terragrunt)\n{install}");
     let installed = world
         .command("sh")
@@ -113,7 +113,7 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
         .status();
     assert!(installed.unwrap().success());
 
-    let step = &steps[2];
+    let step = &steps[3];
     let run = format!(
         "PATH=$(tail -n 1 path):$PATH\n{}",
         step["run"].as_str().unwrap()

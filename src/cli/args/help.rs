@@ -43,7 +43,10 @@ pub(super) fn overview() -> String {
     let about = |command: &clap::Command| command.get_about().unwrap_or_default().to_string();
 
     let mut text = format!("{}\n\n", about(&grammar));
-    text += "Usage: pravo [-C DIR] COMMAND [FLAGS]\n\nDaily work:\n";
+    text += "Usage: pravo [-C DIR] COMMAND [FLAGS]\n";
+    text += "       pravo plan -minimal-refresh   # refresh only what your edit affects\n";
+    text += "       pravo -C network apply        # apply the directory network\n";
+    text += "\nDaily work:\n";
     for command in DAILY.iter().filter_map(|it| grammar.find_subcommand(it)) {
         text += &format!("  {:<10}{}\n", command.get_name(), about(command));
     }
@@ -57,7 +60,17 @@ pub(super) fn overview() -> String {
 
 /// Returns the help of one command, which clap hands over as an error.
 pub(super) fn page(help: &Error) -> String {
-    format!("{help}\n{}", shared_flags())
+    let help = help.to_string();
+    let mut sections = Vec::from_iter(help.split("\n\n"));
+
+    // Most people want the flags of `plan`, so its subcommands go down to just above the examples.
+    if help.contains("Usage: pravo plan [")
+        && let Some(at) = sections.iter().position(|it| it.starts_with("Commands:"))
+    {
+        let commands = sections.remove(at);
+        sections.insert(sections.len() - 1, commands);
+    }
+    format!("{}\n{}", sections.join("\n\n"), shared_flags())
 }
 
 /// Returns the flags of every command, for the end of a help text.

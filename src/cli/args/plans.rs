@@ -21,6 +21,7 @@ const FOR_NEW_PLANS: [&str; 8] = [
 
 /// The headings in the help.
 const SELECTING: &str = "Selecting";
+const IN_CI: &str = "In CI";
 const SAVING: &str = "Saving";
 const OUTPUT: &str = "Output";
 
@@ -30,8 +31,8 @@ pub(crate) struct PlanningFlags {
     /// What to refresh: all, false, expired (past their refresh age), or age (as -minimal-refresh)
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "on")]
     pub(crate) refresh: Option<RefreshFlag>,
-    /// Read only what the changes need; the same as -refresh=age
-    #[arg(long, conflicts_with = "refresh")]
+    /// Make a quick plan, which refreshes only what your edit affects
+    #[arg(long, conflicts_with = "refresh", display_order = 0)]
     minimal_refresh: bool,
     /// Keep trying for locks that others hold, such as 30s or 5m
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
@@ -61,10 +62,10 @@ impl FromStr for RefreshFlag {
 /// The flags that select what is planned.
 #[derive(Debug, Args)]
 pub(crate) struct ScopeFlags {
-    /// Destroy everything that the state records
+    /// Plan to destroy every resource
     #[arg(long, help_heading = SELECTING)]
     pub(crate) destroy: bool,
-    /// Only read the infrastructure and bring the outputs up to date; change no object
+    /// Only update the state and the outputs to match the real objects
     #[arg(long, help_heading = SELECTING)]
     refresh_only: bool,
     /// Ask the providers about every resource, also about those that did not change
@@ -86,10 +87,10 @@ pub(crate) struct ScopeFlags {
 /// The flags that select a part of the resources.
 #[derive(Debug, Args)]
 pub(crate) struct SelectionFlags {
-    /// Take only these resources or the fields that hold them; may be repeated
+    /// Select only this resource or module, and its dependencies; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, help_heading = SELECTING)]
     only: Vec<Addresses>,
-    /// Leave out these resources, and those that need them; may be repeated
+    /// Leave out this resource or module, and its dependents; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "only")]
     #[arg(help_heading = SELECTING)]
     except: Vec<Addresses>,
@@ -98,7 +99,7 @@ pub(crate) struct SelectionFlags {
 /// The flags that run a command in many roots.
 #[derive(Debug, Args)]
 pub(crate) struct AllRoots {
-    /// Take all roots at and below the directory; --only and --except then name directories
+    /// Run in every root module below here; --only and --except then name directories
     #[arg(long, help_heading = SELECTING)]
     pub(crate) all: bool,
     /// With --all: run at most this many roots at once [default: 4]
@@ -162,7 +163,7 @@ pub(crate) struct Plan {
     /// Keep others from changing what the plan changes for this time, such as 15m
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, help_heading = SAVING)]
     pub(crate) reserve: Option<Duration>,
-    /// Write nothing to the state: no reads, moves, imports or locks
+    /// Write nothing to the state, not even the time of a refresh
     #[arg(long, conflicts_with_all = ["store", "reserve"], help_heading = SAVING)]
     pub(crate) read_only: bool,
     /// Compare the plan with this output of "tofu show -json PLAN", and write nothing
@@ -301,15 +302,19 @@ pub(crate) struct Apply {
     pub(crate) file: Option<PathBuf>,
     /// Apply the stored plan that fits this checkout, without asking
     #[arg(long, conflicts_with = "file", conflicts_with_all = FOR_NEW_PLANS)]
+    #[arg(help_heading = IN_CI)]
     pub(crate) stored: bool,
-    /// The number of this pipeline on its trunk; a job with a lower one changes nothing
+    /// The number of this CI pipeline; the job does nothing if a higher one has begun
     #[arg(long, value_name = "N", conflicts_with_all = ["base", "destroy", "only", "except"])]
+    #[arg(help_heading = IN_CI)]
     pub(crate) sequence: Option<u64>,
     /// Apply even if a newer commit or a higher --sequence has been applied
     #[arg(long)]
+    #[arg(help_heading = IN_CI)]
     pub(crate) allow_older: bool,
     /// Apply even if a commit whose job has not run might have kept or imported an object
     #[arg(long)]
+    #[arg(help_heading = IN_CI)]
     pub(crate) allow_skipped: bool,
     /// The flags that it shares with `destroy`.
     #[command(flatten)]
@@ -339,8 +344,8 @@ pub(crate) struct Destroy {
 /// The flags of both `apply` and `destroy`.
 #[derive(Debug, Args)]
 pub(crate) struct ApplyFlags {
-    /// Do not ask
-    #[arg(long)]
+    /// Apply without asking for confirmation
+    #[arg(long, display_order = 0)]
     pub(crate) auto_approve: bool,
     /// Also check the policies in this file or directory; may be repeated
     #[arg(long, value_name = "PATH")]

@@ -1,6 +1,5 @@
 //! The README's way from a fresh checkout to a first quick plan.
 
-use super::{blocks, follow, read};
 use crate::world::{World, has};
 use regex::Regex;
 
@@ -19,12 +18,7 @@ pub(super) fn example() -> World {
 
 #[test]
 fn the_example_gives_the_plan_that_the_readme_shows() {
-    let page = read("README.md");
-    let blocks = blocks(&page);
-    let excerpt = blocks.iter().find(|it| it.language == "hcl").unwrap();
-    has(MAIN, &excerpt.text);
-
-    follow(&example(), &page);
+    super::check("README.md");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-# Plans and applies each pull request from its branch. docs/guides/ci.md explains it.
+# Plans and applies each pull request from its branch. docs/guides/pull-requests.md explains it.
 default:
   image: buildpack-deps:stable-scm
   cache: {key: pravo, paths: [.cache/schemas, infra/.pravo/providers]}

@@ -2,7 +2,6 @@
 
 use crate::args::whole_grammar;
 use clap::{Arg, Command};
-use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::path::Path;
 
@@ -27,13 +26,10 @@ const INTRODUCTION: &str = "\
 | 6 | The specification is invalid. |
 ";
 
-/// The first command whose table has a row.
-type Described = HashMap<String, String>;
-
 fn reference() -> String {
     let grammar = whole_grammar();
     let mut page = format!("{INTRODUCTION}\n## Flags of every command\n");
-    page += &arguments(&grammar, "pravo", &mut Described::new());
+    page += &arguments(&grammar);
 
     let links =
         visible_subcommands(&grammar).map(|it| format!("[`{0}`](#pravo-{0})", it.get_name()));
@@ -42,9 +38,8 @@ fn reference() -> String {
         Vec::from_iter(links).join(", ")
     );
 
-    let mut described = Described::new();
     for command in visible_subcommands(&grammar) {
-        page += &section(command, "pravo", "##", &mut described);
+        page += &section(command, "pravo", "##");
     }
     page
 }
@@ -58,46 +53,34 @@ fn about(command: &Command) -> String {
 }
 
 /// Describes a command and its subcommands.
-fn section(command: &Command, parent: &str, heading: &str, described: &mut Described) -> String {
+fn section(command: &Command, parent: &str, heading: &str) -> String {
     let name = format!("{parent} {}", command.get_name());
     let mut text = format!("\n{heading} {name}\n\n{}.\n", about(command));
-    text += &arguments(command, &name, described);
+    text += &arguments(command);
     if let Some(help) = command.get_after_help() {
         let help = help.to_string();
-        let example = help.trim_start_matches("Example:").trim();
+        let example = help
+            .trim_start_matches("Example:")
+            .trim()
+            .replace("\n  ", "\n");
         text += &format!("\n```sh\n{example}\n```\n");
     }
     for subcommand in visible_subcommands(command) {
-        text += &section(subcommand, &name, "###", described);
+        text += &section(subcommand, &name, "###");
     }
     text
 }
 
-/// Describes the arguments of a command. A flag that an earlier command has is only named.
-fn arguments(command: &Command, name: &str, described: &mut Described) -> String {
+/// Returns the table of a command's arguments, if it has any.
+fn arguments(command: &Command) -> String {
     let mut text = String::new();
-    let mut repeated = BTreeMap::<String, Vec<String>>::new();
     for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
         let help = escape(&arg.get_help().unwrap().to_string());
-        let row = format!("| {} | {help} |\n", spelling(arg));
-        if let (Some(first), Some(flag)) = (described.get(&row), arg.get_long()) {
-            repeated
-                .entry(first.clone())
-                .or_default()
-                .push(format!("`--{flag}`"));
-        } else {
-            text += &row;
-            described.insert(row, name.to_owned());
-        }
+        text += &format!("| {} | {help} |\n", spelling(arg));
     }
 
     if !text.is_empty() {
         text.insert_str(0, "\n| Argument | Description |\n|---|---|\n");
-    }
-    for (first, flags) in repeated {
-        let anchor = first.replace(' ', "-");
-        let first = first.trim_start_matches("pravo ");
-        text += &format!("\nAs in [`{first}`](#{anchor}): {}.\n", flags.join(", "));
     }
     text
 }
