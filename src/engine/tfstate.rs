@@ -4,10 +4,12 @@ pub(crate) mod encrypted;
 mod export;
 mod places;
 mod repeats;
+mod status;
 mod whole;
 
 pub(crate) use export::{Export, TfstateExtras, export};
 pub(crate) use places::{Declared, LeftOut, places};
+pub(crate) use status::{EarlyComparison, TfstateStatus};
 pub(crate) use whole::TfstateContents;
 
 use pravo_model::hash::sha256_hex;

@@ -166,8 +166,8 @@ impl<'a> Installer<'a> {
         })
     }
 
-    /// Makes it install the releases of the bundled providers, as OpenTofu would. A bundled one then
-    /// serves only if its release is not locked and can't be had.
+    /// Makes it install the releases of the bundled providers, as OpenTofu would. A bundled one
+    /// then serves only if its release is not locked and can't be had.
     pub fn prefer_releases(&mut self) {
         self.prefers_bundled = false;
     }

@@ -2,7 +2,7 @@
 //!
 //! As in Terraform, sensitive values are in the document, with marks beside them. A rule that finds
 //! nothing passes silently, so each field has to be where OpenTofu puts it.
-//! `docs/reference/terraform-json.md` lists the differences that are left.
+//! `docs/guides/formats.md` lists the differences that are left.
 
 mod changes;
 pub mod compare;

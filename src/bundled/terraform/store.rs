@@ -1,6 +1,6 @@
 //! The `store` block of `terraform_data`, which keeps a value that may be ephemeral.
 //!
-//! A new value is unknown in the plan, so no plan file has it. The apply stores what it sees itself.
+//! A new value is unknown in the plan, so no plan file has it. The apply stores what it sees.
 
 use crate::kit::{Draft, Field, Object, Presence};
 use pravo_model::{AttributePath, Data, Type};

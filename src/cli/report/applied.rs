@@ -10,7 +10,7 @@ pub(super) fn completion(ui: Ui, project: &Project, applied: &Applied) {
     if let Some(id) = &applied.transaction {
         ui.say(&format!(
             "\n{} [txn {id}]\n",
-            counts_for(applied, project.is_terraform())
+            counts_for(applied, project.spelling().syntax.has_blocks())
         ));
     }
     remainder(ui, applied);
@@ -77,8 +77,8 @@ pub(super) fn failure(ui: Ui, applied: &Applied) {
 }
 
 /// Returns the line with the counts of an apply that has succeeded. In CUE the plan has imported.
-pub(super) fn counts_for(applied: &Applied, is_folder: bool) -> String {
-    if is_folder {
+pub(super) fn counts_for(applied: &Applied, with_imports: bool) -> String {
+    if with_imports {
         counts_with_imports(applied)
     } else {
         counts(applied)

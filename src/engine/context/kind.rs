@@ -3,8 +3,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use crate::kind::folder::compare::EarlyComparison;
 use crate::storage::RemoteStateError;
+use crate::tfstate::EarlyComparison;
 use pravo_model::meta::Dialect;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;

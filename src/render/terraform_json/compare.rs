@@ -270,7 +270,7 @@ impl EntryPair<'_> {
         self.ours.get("value_type").is_some()
     }
 
-    /// Recognises differences of `docs/reference/terraform.md` and `terraform-json.md`.
+    /// Recognises differences of `docs/reference/terraform.md` and `docs/guides/formats.md`.
     fn intention(&self, plan: &Plan) -> Option<&'static str> {
         let change = &self.theirs["change"];
         let has_other_marks = change["before_sensitive"] != change["after_sensitive"];

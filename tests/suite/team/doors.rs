@@ -193,6 +193,7 @@ fn no_command_gets_around_a_role_or_a_policy() {
 #[test]
 fn no_command_publishes_a_sealed_state() {
     let (estate, plan) = guarded();
+    shell(&estate, "rm terraform.tfstate");
     let settings = format!("{POLICY}\n{}", super::publish::SETTING);
     estate.world.write("_pravo.cue", settings);
     has(

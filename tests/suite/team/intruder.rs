@@ -1,5 +1,5 @@
 //! A sealed state whose objects somebody changes without a key, by the table in
-//! `docs/guides/sealed.md`.
+//! `SECURITY.md`.
 
 use super::{APPLY, CAREFUL, READERS, REKEY, SEAL, TEAM, part, readers, seal, shell, store};
 use crate::plans::{edit, fresh, lease_status};

@@ -314,7 +314,7 @@ fn a_missing_file_is_written_although_pravo_has_changed_nothing() {
     let estate = folder();
     estate.apply();
     estate.ends(0, "state export-tfstate copy.json");
-    shell(&estate, "rm -r pravo.state");
+    shell(&estate, "rm -r pravo.state terraform.tfstate");
 
     estate.world.write("_pravo.cue", SETTING);
     estate.ends(0, "state import-tfstate copy.json");

@@ -54,7 +54,7 @@ fn on_server(kind: &str, server: &StateServer) -> Estate {
     estate.apply();
     estate.ends(0, "state export-tfstate exported");
     server.state().file = Some(estate.world.read("exported").into_bytes());
-    shell(&estate, "rm -r exported pravo.state");
+    shell(&estate, "rm -r exported pravo.state terraform.tfstate");
 
     estate
         .world

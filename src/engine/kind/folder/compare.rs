@@ -6,6 +6,7 @@ use super::stored_file::read_tfstate;
 use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
+pub(super) use crate::tfstate::{EarlyComparison, TfstateStatus};
 use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
@@ -20,22 +21,6 @@ use std::sync::atomic::Ordering;
 
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
-
-/// The state file, compared with a sync record.
-pub(super) enum TfstateStatus {
-    /// The last version that pravo has imported or written.
-    Known,
-    /// No file, or one without bytes.
-    Missing,
-    New(Box<TfstateContents>),
-}
-
-/// A comparison that the search for the dialect has made, and that a plan need not repeat.
-pub(crate) struct EarlyComparison {
-    pub(super) place: String,
-    pub(super) sync: TfstateSync,
-    pub(super) status: TfstateStatus,
-}
 
 impl EarlyComparison {
     pub(super) fn keep(self, context: &Context) {

@@ -187,8 +187,8 @@ impl Folder<'_> {
         self.locked().dialect_of(stamp.sources.values())
     }
 
-    /// Lets an exported file name Terraform's registry for each provider that a folder of OpenTofu's
-    /// takes from there. OpenTofu would otherwise look for it in its own.
+    /// Lets an exported file name Terraform's registry for each provider that a folder of
+    /// OpenTofu's takes from there. OpenTofu would otherwise look for it in its own.
     pub(crate) fn add_written_hosts(&self, stamp: &mut TfstateVersion) {
         let locked = self.locked();
         for source in locked

@@ -1,7 +1,7 @@
 //! Keeps a local state file current in a folder that has not asked for that.
 //!
-//! Such a folder must work as if it did not publish. So Terraform's lock is held only for the write,
-//! which lets applies run side by side, and a failure is only a warning.
+//! Such a folder must work as if it did not publish. So Terraform's lock is held only for the
+//! write, which lets applies run side by side, and a failure is only a warning.
 
 use super::Publisher;
 use crate::backend::local_file;
