@@ -87,7 +87,8 @@ impl Keys {
         if work == Work::Init && sync_of(&stored).is_some_and(|it| it.published.is_some()) {
             context.warn(
                 "pravo has published this state to Terraform's file, which keeps those secrets in \
-                 the clear; take publish_tfstate out, and delete that file with its old versions",
+                 the clear; delete that file with its old versions, and take out any \
+                 publish_tfstate",
             );
         }
 
