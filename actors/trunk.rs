@@ -186,6 +186,8 @@ impl<'a> JobOrder<'a> {
 
     /// Returns the mark with this job as the newest.
     pub(crate) fn mark(self, old: &NewestJobMark, now: Time) -> NewestJobMark {
+        // A job marks itself before each part that it applies. The first time has to stay, because
+        // `why_not_contained` compares it with the time of a commit.
         if self.is_marked(old) {
             return old.clone();
         }
@@ -204,6 +206,7 @@ impl<'a> JobOrder<'a> {
         };
         NewestJobMark {
             commit,
+            // A hotfix from a laptop has no number. If it erased 42, a late job 41 would run again.
             sequence: own.or_else(|| old.sequence.clone()),
             finished: Some(old.last_finished().unwrap_or_else(before_first)),
             attempts: old.attempts.clone(),
@@ -213,6 +216,9 @@ impl<'a> JobOrder<'a> {
     /// Returns the mark with this job as the last finished one, unless a newer one has finished.
     pub(crate) fn finish(self, old: &NewestJobMark) -> NewestJobMark {
         let last = old.last_finished();
+
+        // Job 41 may write this note after job 42 has finished. Going back to 41 would make the
+        // next job treat the commit of 42 as skipped.
         if !self.is_marked(old) && last.as_ref().is_none_or(|it| self.is_older_than(it)) {
             return old.clone();
         }
@@ -224,9 +230,13 @@ impl<'a> JobOrder<'a> {
             ..FinishedJob::default()
         };
         if let Some(own) = self.holder.sequence {
+            // This commit contains those of all lower numbers. After `-allow-older` the numbers may
+            // have started again, so the higher ones mean nothing either.
             new.attempts
                 .retain(|it| it.number > own && !self.trunk.allows_older);
         } else if let Some(last) = last.filter(|it| it.number.is_some()) {
+            // An apply without a number has not checked the commits that it skipped. The next job
+            // with a number must still look back to the last such job.
             finished.number = last.number;
             finished.commit_of_number = last.commit_of_number.or(last.commit);
         }
@@ -271,6 +281,8 @@ impl<'a> JobOrder<'a> {
             CommitRelation::Older => Some("a newer commit"),
             CommitRelation::Unrelated => Some("a commit which that one does not contain"),
             CommitRelation::Unknown => {
+                // A shallow clone has no history. But the other commit can't contain this one if it
+                // is its parent, or if its job began before this commit was made.
                 let CommitHeader { parents, time } = self.header();
                 let is_child = other.commit.as_ref().is_some_and(|it| parents.contains(it));
                 let is_younger = time.zip(other.marked_at).is_some_and(|(own, at)| own > at);
@@ -279,7 +291,9 @@ impl<'a> JobOrder<'a> {
         }
     }
 
-    /// Fails if a newer job has started. It is called before any change.
+    /// Fails if a newer job has started. Job 41 can get a runner after job 42 has finished, and its
+    /// apply would then roll back the edits of 42. A person who confirms the plan only gets a
+    /// warning about a newer commit.
     pub(crate) fn give_way(self, newest: &NewestJobMark) -> Result<(), RunError> {
         if self.trunk.allows_older {
             return Ok(());

@@ -42,8 +42,11 @@ impl CommitRange {
             .rposition(|it| attempt(it).is_some_and(|it| it.is_next));
 
         let role = |(index, commit): (usize, &&str)| match attempt(commit) {
+            // Its plan failed in its turn, so a queue would have applied nothing of it either.
             Some(attempt) if attempt.is_broken => CommitRole::Ignored,
             Some(_) => CommitRole::Attempted,
+            // A push of five commits starts one job. If the numbers have no gap up to a later
+            // commit, this one never had a job of its own.
             None if self.is_next || Some(index) < last_in_turn => CommitRole::Ignored,
             None => CommitRole::Skipped,
         };
@@ -64,6 +67,9 @@ impl TrunkOptions {
             return None;
         }
         let stretch = rank.stretch(newest);
+
+        // A job that is in turn skips nothing, unless a failed apply before it has left moves
+        // undone. And a job behind the last finished one has no commits between the two.
         let is_empty = stretch.is_next && stretch.attempts.iter().all(|it| it.is_broken);
         let is_late = || !self.allows_older && rank.is_older_than(&stretch.finished);
         (!is_empty && !is_late()).then_some(stretch)
@@ -82,6 +88,8 @@ impl TrunkOptions {
         };
         let stretch = rank.stretch(old);
         let mut new = old.clone();
+
+        // Nobody looks back beyond the last finished job, so an earlier attempt needs no note.
         let Some(number) = holder
             .sequence
             .filter(|it| Some(*it) > stretch.finished.number)
@@ -91,6 +99,8 @@ impl TrunkOptions {
 
         // A job that runs too early may fail just because the earlier commits are not applied.
         let is_next = stretch.is_next || stretch.merges_drafts;
+
+        // If a first run has begun to apply, a second run whose plan fails must not hide that.
         let was_sound = old
             .attempts
             .iter()
@@ -114,12 +124,16 @@ impl JobOrder<'_> {
     fn stretch(self, newest: &NewestJobMark) -> CommitRange {
         let last = newest.last_finished().unwrap_or_default();
         let mut finished = last.clone();
+
+        // Only a job with a number has checked what it skipped, so the range begins at the last of
+        // those, even if somebody has applied by hand since.
         if self.has_number() {
             finished.commit = finished.commit_of_number.take().or(finished.commit);
         }
         let mut attempts = newest.attempts.clone();
         attempts.retain(|it| Some(it.number) < self.holder.sequence);
 
+        // A job that failed in its turn has run, just as in a queue, so this one may follow it.
         let in_turn = attempts.iter().filter(|it| it.is_next);
         let mut jobs = Vec::from_iter(in_turn.map(|it| (it.commit.as_deref(), Some(it.number))));
         jobs.extend([&last, &finished].map(|it| (it.commit.as_deref(), it.number)));
@@ -144,8 +158,12 @@ impl JobOrder<'_> {
         let numbers = number.zip(self.holder.sequence);
         match (commit, self.commit(), numbers) {
             (.., Some((last, own))) if last.checked_add(1) == Some(own) => true,
+            // Numbers may have gaps, as on GitLab. A merge commit does not count here, because the
+            // commits of its other parent may have had jobs.
             (Some(last), Some(own), _) => last == own || parents == [last],
+            // Without git, a number that is not higher is a job that is run again.
             (.., Some((last, own))) => own <= last,
+            // Nothing comes before the first commit of a repository.
             _ => parents.is_empty(),
         }
     }
