@@ -1,5 +1,9 @@
 //! Follows each record through the skipped commits, from the oldest to this job's.
 //!
+//! Say that a skipped commit moves `db` to `main`, and the next one deletes the `moved` block. This
+//! job sees only `main`, and would destroy `db`. A *trace* is that record as a queue would have
+//! left it after one commit, so the last trace tells the plan to move it.
+//!
 //! A record may have taken several paths: git does not say which parent of a merge was the trunk,
 //! and Terraform's file does not say which commits were applied to it. All paths are kept. The plan
 //! follows them only if they agree, and is checked against each.
@@ -102,6 +106,8 @@ impl<'a> Replay<'a> {
         let is_shared = |other: &Rc<CommitContent>| Rc::ptr_eq(other, &content);
         let name = &Name::from(commit);
 
+        // Most commits of a large repository leave this root alone, and share the traces of their
+        // parent. One that a record names is still needed as the start of that trace.
         if let [(old, _)] = &before[..]
             && is_shared(old)
             && !self.named.contains(name)
@@ -124,6 +130,7 @@ impl<'a> Replay<'a> {
         self.start_records(name, &content, &mut traces);
         self.start_held_nodes(name, &content, &mut traces);
 
+        // The imports and policies of the finished commit are in the state already.
         if self.finished != Some(commit) && !before.iter().any(|(old, _)| is_shared(old)) {
             self.note_edit(name, &content, &mut traces);
         }
@@ -156,6 +163,9 @@ impl<'a> Replay<'a> {
                 Subject::Held(by, node) => self.finish_held_node(&by, node, traces, own),
                 Subject::Record(home) => {
                     let record = Arc::clone(&self.records[&home]);
+
+                    // If this very commit has written the record, the job is being run again. The
+                    // earlier commits are behind that record, and must not move it a second time.
                     let is_own = commit.is_some() && record.extras.commit.as_deref() == commit;
                     let traces = if is_own { Vec::new() } else { traces };
                     self.finish_record(&record, traces, own);
@@ -176,6 +186,8 @@ impl<'a> Replay<'a> {
             let config = content.text().and_then(|it| it.configs.get(&record.addr));
             let fits = config.and_then(|it| it.is_that_of(record));
 
+            // The strongest evidence comes first. A record from Terraform's file may be of any
+            // commit, so the last finished job says nothing about it.
             let start = match content {
                 _ if is_finished && !record.is_taken_over() => StartEvidence::Finished,
                 _ if record.extras.commit.as_ref() == Some(commit) => StartEvidence::Named,
@@ -202,6 +214,8 @@ impl<'a> Replay<'a> {
         }
     }
 
+    /// Starts a trace for each resource that the running job of a commit has locked. It may have no
+    /// record yet, but will have one by the time that this job applies.
     fn start_held_nodes(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
         let Some(text) = content.text() else {
             return;
@@ -253,14 +267,17 @@ impl<'a> Replay<'a> {
         let plain = own.apply_to(&start);
         let do_agree = traces.iter().all(|it| !it.differs_from(&traces[0]));
 
-        let mut ways = Vec::from_iter(traces.into_iter().map(|it| ReplayPath::to(own, it)));
+        let mut paths = Vec::from_iter(traces.into_iter().map(|it| ReplayPath::to(own, it)));
         for ReplayPath {
             trace,
             end,
             is_certain,
-        } in &mut ways
+        } in &mut paths
         {
             *is_certain |= do_agree;
+
+            // The record is protected, and only a commit whose job has not run lifts that. This is
+            // no reason to let a destroy pass.
             if plain.is_protected() && !end.is_protected() && !trace.commit.is_empty() {
                 let commit = trace.commit.clone();
                 trace.doubt(ReplayConflict::Unprotected { commit });
@@ -268,7 +285,7 @@ impl<'a> Replay<'a> {
         }
 
         // The blocks of this job's own commit always win.
-        if let Some(ReplayPath { trace, end, .. }) = ways.first().filter(|_| do_agree) {
+        if let Some(ReplayPath { trace, end, .. }) = paths.first().filter(|_| do_agree) {
             let has_own_block =
                 plain.address != start.address || plain.lifecycle.forget && !record.forget;
             let contradicts = end.address != plain.address || end.course != plain.course;
@@ -279,8 +296,10 @@ impl<'a> Replay<'a> {
             }
         }
 
-        ways.retain(|it| !it.trace.commit.is_empty() || !it.trace.doubts.is_empty());
-        self.result.ways.insert(record.addr.clone(), ways);
+        // A path on which no commit has touched the record needs no check. The entry itself stays,
+        // since it shows that the replay has seen this record.
+        paths.retain(|it| !it.trace.commit.is_empty() || !it.trace.doubts.is_empty());
+        self.result.paths.insert(record.addr.clone(), paths);
     }
 
     fn finish_held_node(
@@ -290,6 +309,8 @@ impl<'a> Replay<'a> {
         traces: Vec<ReplayedRecord>,
         own: &SkippedText,
     ) {
+        // If the running job makes the very object that this commit wants, no later plan will
+        // destroy it, and so creates need not wait for it.
         let arguments = own.arguments_of(&node);
         if arguments.is_some() && traces.iter().all(|it| it.applied == arguments) {
             self.result

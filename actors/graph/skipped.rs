@@ -34,7 +34,7 @@ pub struct SkippedEffects {
 
     /// The possible paths of each record through the commits, by its last applied address. A
     /// record that no commit affects has none.
-    pub(crate) ways: BTreeMap<Address, Vec<ReplayPath>>,
+    pub(crate) paths: BTreeMap<Address, Vec<ReplayPath>>,
     /// The paths that the plan follows.
     pub(crate) followed: BTreeMap<Address, ReplayedRecord>,
     /// The records whose paths are not followed only because the plan was saved.
@@ -82,8 +82,8 @@ impl SkippedEffects {
 
     /// Asks for no proof of what the plan destroys, because its preview has given that proof.
     pub fn trust_destroys(&mut self) {
-        for way in self.ways.values_mut().flatten() {
-            way.trace.doubts.clear();
+        for path in self.paths.values_mut().flatten() {
+            path.trace.doubts.clear();
         }
     }
 

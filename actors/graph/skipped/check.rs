@@ -45,6 +45,9 @@ impl ResourceGraph {
 
         let mut objections = check.objections();
         let mut warnings = check.warnings_of_broken_commits();
+
+        // Only `-sequence` promises the result of a queue, so other applies just warn. But a saved
+        // plan could not follow a skipped move, and would destroy the object instead.
         let is_allowed = rank.is_some_and(|it| it.trunk.allows_skipped);
         if is_allowed || !rank.is_some_and(JobOrder::has_number) {
             warnings.extend(objections.drain(..).map(|it| SkippedEffects::allowed(&it)));
@@ -106,9 +109,9 @@ impl Check<'_> {
     fn objections(&self) -> Vec<Diagnostic> {
         let skipped = self.skipped;
         let mut found = Vec::new();
-        for (home, ways) in &skipped.ways {
-            let to_way = ways.iter().find_map(|it| self.objection_to_way(home, it));
-            found.extend(to_way.or_else(|| self.objection_to_loss(home)));
+        for (home, paths) in &skipped.paths {
+            let to_path = paths.iter().find_map(|it| self.objection_to_path(home, it));
+            found.extend(to_path.or_else(|| self.objection_to_loss(home)));
         }
 
         found.extend(
@@ -117,6 +120,8 @@ impl Check<'_> {
                 .iter()
                 .filter_map(|it| self.objection_to_create(it)),
         );
+
+        // An import into a loop whose keys are unknown may be for any instance that is created.
         for (commit, open) in &skipped.open_imports {
             let mut inside = self
                 .created()
@@ -147,13 +152,15 @@ impl Check<'_> {
                 .is_some_and(|it| it.destroys_object())
         };
         let homes = self.skipped.unfollowed.iter().filter(is_destroyed);
-        homes.filter_map(|home| self.objection_to_way(home, self.skipped.ways.get(home)?.first()?))
+        homes
+            .filter_map(|home| self.objection_to_path(home, self.skipped.paths.get(home)?.first()?))
     }
 
-    /// Fails if the plan destroys or forgets a record that was written after the replay.
+    /// Fails if the plan destroys or forgets a record that was written after the replay. Nothing is
+    /// known about what the skipped commits do to it, so the job has to plan again.
     fn refuse_new_records(&self) -> Result<(), RunError> {
         let is_new = |home: &&Address| {
-            !self.changes[home].extras.is_planned_import && !self.skipped.ways.contains_key(*home)
+            !self.changes[home].extras.is_planned_import && !self.skipped.paths.contains_key(*home)
         };
         match self.given_up().find(is_new) {
             Some(home) => Err(RunError::stale(
@@ -166,16 +173,21 @@ impl Check<'_> {
     }
 
     /// Reports a conflict if the plan leaves a record in another place than a queue does.
-    fn objection_to_way(&self, home: &Address, way: &ReplayPath) -> Option<Diagnostic> {
-        let ReplayPath { trace, end, .. } = way;
+    fn objection_to_path(&self, home: &Address, path: &ReplayPath) -> Option<Diagnostic> {
+        let ReplayPath { trace, end, .. } = path;
         let change = self.changes.get(home);
         let is_destroyed = change.is_some_and(|it| it.destroys_object());
         let is_in_use = change.map_or(self.is_whole, |it| !it.removed);
-        let is_misused = is_destroyed || way.is_certain && is_in_use;
+
+        // A destroy is refused on any path that the record may have taken. To go on using the
+        // object does less harm, and is refused only if the path is certain.
+        let is_misused = is_destroyed || path.is_certain && is_in_use;
 
         let verb = match trace.course {
+            // A `removed` block has handed the object to somebody else.
             ReplayOutcome::Forgotten if is_misused => "forgets",
             ReplayOutcome::Undecided if is_destroyed => "may move",
+            // An import has given the address to another object than the recorded one.
             _ if end.course == ReplayOutcome::Supplanted && is_misused => {
                 "lets an import take the place of"
             }
@@ -184,6 +196,8 @@ impl Check<'_> {
             {
                 "keeps"
             }
+            // A missed move is harmless by itself, unless the plan destroys the old object, uses it
+            // for something else, or creates a second one at the new address.
             ReplayOutcome::Recorded if trace.address != *home => {
                 let to = self.destination(trace)?;
                 let is_missed = to != change.map_or(home, |it| &it.address);
@@ -201,10 +215,10 @@ impl Check<'_> {
     }
 
     /// Reports a conflict if the plan destroys or forgets an object that a queue would have changed
-    /// first.
+    /// first. The skipped edit may be `skip_destroy = true`, or the name of a final snapshot.
     fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
         let change = self.changes.get(home).filter(|it| it.gives_up_object())?;
-        let traces = self.skipped.ways.get(home)?.iter().map(|it| &it.trace);
+        let traces = self.skipped.paths.get(home)?.iter().map(|it| &it.trace);
         let doubts = traces.flat_map(|trace| trace.doubts.iter().map(move |it| (trace, it)));
 
         let (commit, verb) = doubts.rev().find_map(|(trace, doubt)| match doubt {
@@ -226,6 +240,8 @@ impl Check<'_> {
             .then(|| self.objection(&import.commit, "imports", address))
     }
 
+    /// Reports a conflict with a commit that can't be evaluated. It may have kept anything that the
+    /// plan destroys, or imported anything that it creates.
     fn objection_to_gap(&self, gap: &HistoryGap) -> Option<Diagnostic> {
         let is_gap =
             |doubt: &ReplayConflict| matches!(doubt, ReplayConflict::Unread(it) if **it == *gap);
@@ -244,8 +260,10 @@ impl Check<'_> {
     fn warnings_of_broken_commits(&self) -> Vec<String> {
         let warning = |commit: &String| {
             let commit = short_hash(commit);
-            format!("the skipped commit {commit} has errors, and is skipped")
+            format!("the skipped commit {commit} has errors, so its edits are ignored")
         };
+
+        // The author of such a commit may believe that it protects something.
         let matters = self.given_up().next().is_some();
         self.skipped
             .broken
@@ -268,8 +286,8 @@ impl Check<'_> {
     }
 
     fn doubts(&self, home: &Address) -> impl Iterator<Item = &ReplayConflict> {
-        let ways = self.skipped.ways.get(home).into_iter().flatten();
-        ways.flat_map(|it| &it.trace.doubts)
+        let paths = self.skipped.paths.get(home).into_iter().flatten();
+        paths.flat_map(|it| &it.trace.doubts)
     }
 
     fn given_up(&self) -> impl Iterator<Item = &Address> {
