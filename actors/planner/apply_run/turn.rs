@@ -64,6 +64,8 @@ impl<'a> NewestClaim<'a> {
             self.rank.refuse_if_superseded(newest)?;
         }
 
+        // A person who was warned of a newer commit and said yes may undo it, but no commit that
+        // has come since. A mere `-replace` undoes nothing.
         let is_accepted = |it: &NewestJobMark| it.commit == newest.commit;
         let is_wanted =
             self.rank.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
@@ -89,6 +91,9 @@ impl<'a> NewestClaim<'a> {
     fn next_mark(&self, old: &NewestJobMark, now: Time) -> Result<NewestJobMark, RunError> {
         if !self.rank.trunk.allows_older {
             self.check(old)?;
+
+            // Such an apply from an old checkout is allowed. Marking its commit as the newest would
+            // let the jobs between the two commits run again.
             if !self.has_edits && self.rank.behind(old).is_some() {
                 return Ok(old.clone());
             }
@@ -118,6 +123,9 @@ pub(super) async fn take(
 
     let is_whole =
         plan.seen.is_whole && !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
+
+    // An older job may have applied between this plan and the mark that stops it. If the mark was
+    // there before the plan read the state, that is ruled out.
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
     let applies_in_parts = rank.applies_in_parts(lock_timeout);
     if !may_have_missed && !applies_in_parts {
@@ -143,12 +151,15 @@ pub(super) async fn take(
         return Ok(ApplyTurn::Whole);
     }
 
+    // A job that applies in parts waits later, after the changes that are free.
     if !applies_in_parts && let Some(first) = awaited.first() {
         if lock_timeout.is_zero() {
             return Err(others::refusal(first, &context.graph.spelling));
         }
         others::wait_for_any(context, &awaited, lock_timeout).await?;
     }
+
+    // Somebody has confirmed exactly this plan, so no new one may take its place unasked.
     if !rank.trunk.is_unattended {
         let reason = "another job has been running since the plan was made";
         return Err(RunError::stale(
@@ -188,6 +199,9 @@ pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunE
 
 async fn note_finished(rank: JobOrder<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
     let seen = &plan.seen;
+
+    // The next job reads no commit before a finished one. With work left, it would miss the `moved`
+    // and `removed` blocks that belong to that work.
     let is_complete = seen.is_whole
         && !plan.is_destroy()
         && plan.postponed.open.is_empty()
@@ -253,6 +267,8 @@ async fn has_missed(
 ) -> Result<bool, RunError> {
     let locks = listing.read.into_whole()?;
     let mut stopped = locks.iter().filter_map(|it| locker.stopped_apply_of(it));
+
+    // A killed apply may have changed objects without writing their records.
     if stopped.any(|txn| !plan.stopped.contains(txn)) {
         return Ok(true);
     }

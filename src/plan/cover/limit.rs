@@ -48,6 +48,7 @@ pub fn excess(saved: &SavedPlanData, plan: &Plan) -> Vec<String> {
     reasons
 }
 
+/// Returns a reason for which the two plans may differ that is not the work of an older job.
 fn other_root(saved: &Plan, plan: &Plan) -> Option<&'static str> {
     let has_other_version = plan.providers.iter().any(|now| {
         let mut then = saved.providers.iter();
@@ -75,6 +76,7 @@ fn other_root(saved: &Plan, plan: &Plan) -> Option<&'static str> {
 
 /// Returns true if a change is the one that was shown, or what an older job has left of it.
 fn stays_within(shown: &Change, change: &Change) -> bool {
+    // If an older job has already made the object, only an update of it may be left.
     let does_less = matches!(
         (shown.action, change.action),
         (
@@ -99,6 +101,9 @@ fn stays_within(shown: &Change, change: &Change) -> bool {
             .schema
             .attribute(name)
             .is_some_and(|it| it.is_only_computed());
+
+        // The values are those before and after the saved plan, and then those of the new plan. A
+        // create sets every attribute, also those that the saved replacement showed as unchanged.
         let mut values = objects.map(|it| it?.get(name));
         if change.action == Action::Create {
             values[0] = None;
@@ -126,6 +131,7 @@ fn is_shown_as_changed(values: [Option<&Data>; 4]) -> bool {
 
     match values {
         [.., before, after] if before == after => true,
+        // A plan that has shown one new tag does not allow a change of another tag.
         [
             Data::Map(_),
             Data::Map(_),
@@ -141,6 +147,7 @@ fn is_shown_as_changed(values: [Option<&Data>; 4]) -> bool {
         {
             is_shown_as_changed([a, b, c, d].map(|it| it.first()))
         }
+        // If the saved plan left a value alone, the new one would undo what somebody has set since.
         [old, promised, _, after] => {
             old != promised && keeps_all_known(Some(promised), Some(after))
         }

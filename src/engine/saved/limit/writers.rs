@@ -1,4 +1,7 @@
 //! Looks up in the log who has written the records that make a plan file stale.
+//!
+//! Job 42 may plan again if only job 41 has got in its way, since its commit contains that work.
+//! After a hotfix by hand it may not: the new plan would undo the fix without any review.
 
 use crate::error::Error;
 use crate::plan::Planned;
@@ -26,8 +29,8 @@ struct Search<'a> {
     moved: BTreeMap<&'a Address, &'a Address>,
 }
 
-/// Returns a resource that somebody has written since a plan was saved who is neither an older job
-/// with a number nor this command.
+/// Returns a resource that was written since a plan was saved, by anybody but an older numbered job
+/// or this command.
 pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option<Address>, Error> {
     let (context, locker) = (&planned.context, &planned.run.locker);
     let state = locker.state();
@@ -37,6 +40,8 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
     let managed = saved.changes.iter().filter(|it| it.mode == Mode::Managed);
     let changed = BTreeSet::from_iter(managed.map(|it| &it.address));
     let mut found = stale(saved, |address| Some(&records.get(address)?.value));
+
+    // A data source has no object that could be harmed, and this command's own parts are known.
     found.retain(|it| {
         let own = planned.earlier.revisions.get(&it.address);
         match records.get(&it.address) {
@@ -48,6 +53,7 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
         return Ok(None);
     }
 
+    // Where this command has applied a part, only the writes after that are in question.
     for stale in &mut found {
         if let Some(own) = planned.earlier.revisions.get(&stale.address) {
             stale.expected = own.clone();
@@ -68,6 +74,7 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
             .collect(),
     };
 
+    // The log is ordered by the start of a transaction, which may be long before its write.
     let start = TransactionId::bound(Time::parse(&saved.header.created)?, LONGEST_JOB);
     for ids in context
         .wait(state.transaction_ids_after(&start))?
@@ -79,6 +86,8 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
             return Ok(other);
         }
     }
+
+    // A write that the log does not account for may be anybody's.
     Ok(search.left.into_keys().next())
 }
 
