@@ -147,6 +147,8 @@ impl ResourceGraph {
         }
 
         let mut open = UndecidedContainers::new(spec, &graph, &outputs, records, &types);
+
+        // A record that moves into an undecided loop has no node yet, and must not be destroyed.
         open.keep_moving_in(moved_elsewhere);
 
         let declared = spec.declarations();
@@ -256,6 +258,8 @@ impl ResourceGraph {
         is_left_out: impl Fn(&Address) -> bool,
     ) -> Option<Vec<usize>> {
         let checked = self.checked.as_ref()?;
+
+        // A condition would fail on values that are not applied yet, and hide the real error.
         let is_behind = self
             .graph
             .reachable(unfinished.into_iter().filter_map(|it| self.index(it)));
@@ -302,6 +306,7 @@ impl ResourceGraph {
         record: &Record,
     ) -> RecordedLifecycle {
         match index {
+            // With `prevent_destroy`, a test would leave its objects behind.
             _ if self.conventions.is_cleanup() => RecordedLifecycle::default(),
             Some(index) => self.nodes[index]
                 .decl
@@ -454,6 +459,8 @@ fn declared_nodes(
     spelling: &Spelling,
 ) -> Result<Vec<DeclaredGraph>, RunError> {
     let mut nodes = Vec::with_capacity(declared.nodes.len());
+
+    // Teams deploy through data sources, so in a folder the general age does not cover them.
     let data_age = if declared.conventions.age_covers_data_sources {
         Arc::clone(default_age)
     } else {
@@ -465,6 +472,8 @@ fn declared_nodes(
         let sees_local_changes =
             declared.conventions.sees_local_changes || decl.extras.sees_local_changes;
         let mut own_age = decl.extras.refresh.as_ref().map(age);
+
+        // A generated file is missing in each fresh checkout, and a certificate expires by itself.
         if sees_local_changes && known_types::changes_by_itself(&decl.resource_type.type_name) {
             own_age.get_or_insert(Age::Always);
         }
@@ -486,6 +495,7 @@ fn declared_nodes(
 
         nodes.push(DeclaredGraph {
             ignore_rule,
+            // The digest only decides on a refresh, which such a node gets anyway.
             tracks_files: sees_local_changes && !is_always_read,
             dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),

@@ -22,6 +22,7 @@ impl EvalState {
 
     /// Like [`EvalState::diff`], for a node whose input digest is up to date.
     pub(super) fn diff_with_known_inputs(&mut self, index: usize) -> NodeDecision {
+        // It reads a loop whose instances are unknown, so its configuration would be incomplete.
         if self.graph.open.holds(index) {
             return NodeDecision::Held;
         }
@@ -30,6 +31,7 @@ impl EvalState {
         }
 
         match self.diff_configured(index) {
+            // A resource with `timestamp()` would otherwise change in every round of one command.
             Ok(NodeDecision::Reach(task)) if task.hash.is_none() && self.is_done(index) => {
                 NodeDecision::Skipped
             }
@@ -70,6 +72,9 @@ impl EvalState {
         let triggers = self.triggers_at(index)?;
         let triggered = |record: &Record| !triggers.are_of(record);
         let lacks_marks = self.lacks_marks(index);
+
+        // A cached digest lets the next plan skip this node. That would lose a pending trigger or
+        // sensitive mark, since the hash covers neither.
         if let Some(hash) = &hash
             && !self.record(index).is_some_and(triggered)
             && !lacks_marks
@@ -193,6 +198,9 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let mut config = Cow::Borrowed(config);
+
+        // An ignored `timestamp()` is unknown in every plan, and must not make the node look
+        // edited.
         if self.graph.dependents_see(index) == NodeView::Object && !node.ignored.is_empty() {
             config = Cow::Owned(pravo_plan::ignored::without_unknown(&config, &node.ignored));
         }
@@ -272,6 +280,7 @@ impl EvalState {
             return Some(ReadCause::Forced(left));
         }
 
+        // A policy document gives the same answer to the same arguments, so a quick plan keeps it.
         let is_scoped = self.input.refresh == Refresh::Age && !self.input.full;
         if is_scoped && record.is_some_and(|it| self.graph.trusts_answer(index, it)) {
             return None;
@@ -307,6 +316,9 @@ impl EvalState {
         if is_ready && self.input.refresh == Refresh::Nothing && !is_new_question(&causes) {
             return NodeDecision::Skipped;
         }
+
+        // Until its dependencies are applied, a data source would find the old object, or none.
+        // With `-refresh=false`, a new question waits for the apply too.
         let can_ask = is_ready && self.input.refresh != Refresh::Nothing;
         let is_known = hash.is_some();
         let Some(hash) = hash.filter(|_| can_ask) else {
@@ -322,6 +334,9 @@ impl EvalState {
                 causes,
             };
         };
+
+        // An earlier pass of this plan has asked the same. A second answer might differ from the
+        // one that other nodes were planned with.
         if let Some((asked, answer)) = self.input.answers.get(address)
             && *asked == hash
         {
@@ -360,6 +375,8 @@ impl EvalState {
         pending.dedup();
         pending.extend(self.removed_inputs(index, hash));
 
+        // In Terraform, a data source with known arguments waits only for the resources that it
+        // names itself. Waiting for more would make its readers unknown, and could replace them.
         if let Some(awaited) = &self.graph.nodes[index].decl.extras.awaited
             && hash.is_some()
             && !pending.is_empty()
