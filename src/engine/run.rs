@@ -132,10 +132,13 @@ impl Run {
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let mode = match base {
+            // A destroy needs only the providers, so a broken resource must not stand in its way.
             _ if options.destroys() => StartMode::Unfinished,
             Some(reference) => StartMode::Branch(reference),
             None => StartMode::Whole,
         };
+
+        // The context holds these only weakly, so that a failed load ends their processes.
         let early_plugins = Arc::default();
         let context = &mut context.clone();
         context.early_plugins = Arc::downgrade(&early_plugins);
@@ -292,6 +295,8 @@ impl Run {
     /// Applies a plan.
     pub(crate) fn apply(&self, mut options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
         self.check_commands(&plan)?;
+
+        // The plan may have had read-only credentials. Find that out before anything is changed.
         if self.is_unprepared {
             self.context.storage.writer(self.locker.state().clone())?;
         }
@@ -311,6 +316,9 @@ impl Run {
             || moves_or_imports
             || !drift.is_empty()
             || changes_file;
+
+        // From here on, a newer file of Terraform's is a conflict. An empty apply must not cause
+        // that.
         if will_change {
             self.begin_changes()?;
         }
@@ -325,6 +333,9 @@ impl Run {
         let is_whole = plan.seen.is_whole
             && plan.postponed.open.is_empty()
             && options.later.as_ref().is_none_or(Vec::is_empty);
+
+        // An object uses the output of another root until an apply has taken it away. So the old
+        // reads are dropped only once the whole root is up to date.
         self.add_reads();
         let mut applied = self.call(|session| session.apply_under(options, plan))?;
         if is_whole && applied.error.is_none() && applied.left.is_none() && !applied.plans_again {
@@ -395,6 +406,7 @@ impl Run {
     /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own, and
     /// finishes the moves of a command that was killed.
     pub(crate) fn begin_changes(&self) -> Result<(), Error> {
+        // The records would be written to memory, and their objects be lost with this process.
         if self.is_temporary {
             return Err(Error::failed("the state has not been taken over"));
         }
@@ -561,6 +573,8 @@ pub(crate) fn open_state(
         }
         return folder.open_copy(backend, specification.declarations());
     }
+
+    // Planning against a local file would create again all that the real backend has.
     if settings.backend.as_ref().is_some_and(|it| it.is_bypassed) {
         return Err(Error::failed(
             "-state is for a folder whose state is a local file; leave it out",
@@ -637,6 +651,7 @@ pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Err
 
     // A caller may take any directory for a folder, and an empty one would plan to destroy all.
     if context.is_folder() && !pravo_spec::terraform::has_configuration_file(&context.root) {
+        // A directory that can't be read only looks empty, and must not get the advice to destroy.
         if let Err(error) = std::fs::read_dir(&context.root) {
             return Err(Error::failed(format!(
                 "cannot read {}: {error}",

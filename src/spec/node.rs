@@ -37,9 +37,11 @@ pub struct NodeExtras {
     pub lifecycle: Lifecycle,
     /// The addresses that it had before: `$from`.
     pub from: Vec<Address>,
-    /// The groups that it depends on, sorted.
+    /// The groups that it depends on, such as `module.net[*]`, sorted. One group takes the place of
+    /// hundreds of edges.
     pub groups: Vec<Address>,
-    /// The dependencies that its values come from, sorted. `None` stands for all.
+    /// The dependencies that its values come from, sorted. A quick plan refreshes these, and not
+    /// those of `depends_on`. `None` stands for all.
     pub inputs: Option<Vec<Address>>,
     /// For a data source of Terraform, the nodes and the groups of resources whose changes defer
     /// its read, sorted. `None` stands for all its dependencies.
@@ -48,18 +50,20 @@ pub struct NodeExtras {
     pub may_fail: bool,
     /// True if its block in Terraform has provisioners.
     pub has_provisioners: bool,
-    /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
-    /// `$settings.modules`, and empty in a folder.
+    /// Set if its block has provisioners with `when = destroy`, so that they can be found once the
+    /// node is no longer declared. It is the name in `$settings.modules`, and empty in a folder.
     pub destroy_commands: Option<String>,
     /// The `action_trigger` blocks in Terraform that may fire.
     pub action_triggers: Vec<ActionTrigger>,
-    /// True if it is replaced as with `create_before_destroy`, whichever nodes depend on it.
+    /// True if a block with `create_before_destroy` depends on its block. Terraform passes that
+    /// setting on between blocks, so it holds even if no instance depends on this one.
     pub inherits_create_first: bool,
     /// True if anything may read one of its attributes that the configuration does not set.
     pub has_unset_reads: bool,
     /// True if a `count` or `for_each` reads one.
     pub has_unset_reads_in_loop: bool,
-    /// Says how references to it are resolved, if that differs from the convention of the root.
+    /// Says how references to it are resolved. It is set in a Terraform module that CUE calls,
+    /// which keeps Terraform's rules.
     pub dependents_see: Option<NodeView>,
     /// True if [`crate::Conventions::sees_local_changes`] holds for it, whatever the root says.
     pub sees_local_changes: bool,

@@ -39,11 +39,15 @@ impl WrittenState {
     fn of(member: &Member) -> Self {
         let context = Context::begin(&member.project);
         let settings = context.kind.early_settings(&context).ok();
+
+        // A broken root still has to block its readers, so its state is guessed from its last
+        // `init`.
         let id = match &settings {
             Some(settings) => context.state_id(&settings.state),
             None => context.state_id(&context.kind.likely_state(&context)),
         };
 
+        // A reader that names the wrong workspace gets no order. These paths let a warning say so.
         let mut locations = vec![Settings::default().state];
         if let Some(backend) = settings.as_ref().and_then(|it| it.backend.as_ref()) {
             let places = ["default", ANY_WORKSPACE].map(|name| backend.place.in_workspace(name));
@@ -114,6 +118,7 @@ impl Roots {
             }
         }
 
+        // A guess or an alias may be wrong, so it neither displaces a known writer nor is an error.
         for (index, guessed) in written.iter().enumerate() {
             writers.entry(guessed.id.clone()).or_insert(index);
         }

@@ -1,4 +1,7 @@
 //! Keeps what this machine has seen of each sealed state, in a file beside the identity.
+//!
+//! An old version of a record still has a valid signature. So if somebody puts one back into the
+//! bucket, only a machine that remembers the newer version can tell.
 
 use super::Storage;
 use super::keys::{beside, read};
@@ -35,11 +38,14 @@ impl Storage {
         }
     }
 
-    /// Forgets that a state was sealed.
+    /// Forgets that a state was sealed. After `protect off`, it would otherwise look like an
+    /// attack.
     pub(crate) fn forget_seen(&self, location: &StateLocation) {
         let Ok(file) = self.seen_file(location) else {
             return;
         };
+
+        // The end of this command must not write the file again.
         self.opened().retain(|(other, _)| *other != file);
         if let Err(error) = fs::remove_file(&file)
             && error.kind() != io::ErrorKind::NotFound
@@ -82,6 +88,7 @@ pub(super) fn load(file: &Path) -> Result<Option<Seen>, Error> {
         .map_err(|problem| format!("{} {problem}; remove it", file.display()).into())
 }
 
+/// Merges into the file, since another command may have seen newer records meanwhile.
 fn add(file: &Path, news: Seen) -> io::Result<()> {
     // Commands of one machine take turns. Without the lock one of them may forget what it saw.
     let directory = file

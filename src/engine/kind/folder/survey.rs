@@ -23,6 +23,7 @@ pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>
 
     match context.load_any(Variables::MayBeUnknown) {
         Ok(mut root) => (root.remote_reads(), None),
+        // If all modules were read, no block was overlooked, and the error hides no state.
         Err(error) => (found, (!blocks.has_all_modules).then_some(error)),
     }
 }

@@ -1,4 +1,7 @@
 //! Looks for imports in the files of a commit, which works where evaluating it does not.
+//!
+//! A job must not create an object that a skipped commit would have imported. Without this search,
+//! every commit that can't be evaluated would block all creates.
 
 use crate::context::Context;
 use crate::platform::git::Snapshot;
@@ -40,6 +43,7 @@ pub(super) fn has_lost_line(snapshot: &Snapshot, file: &Path, words: &[&str]) ->
     let old = snapshot.text_of(file);
     let new = pravo_spec::decode(fs::read(file).unwrap_or_default()).text;
 
+    // Two resources may have the same line, so losing one of them shows only in the count.
     let count = |text: &str, line| text.lines().filter(|it| *it == line).count();
     let mut lines = old
         .lines()

@@ -1,4 +1,7 @@
 //! Writes the files of a commit as they are asked for, since a root reads little of its repository.
+//!
+//! One file has three spellings here: its *name* in the repository, its *path* in the checkout, and
+//! its *place* in the temporary directory that gets the files of the commit.
 
 use super::checkout::{Checkout, TreeEntry};
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +39,9 @@ impl Tree {
     /// Prepares to write to the real path `top`.
     pub(super) fn new(commit: &str, checkout: Arc<Checkout>, top: PathBuf) -> Result<Self, String> {
         let changed = checkout.diff(commit)?;
+
+        // A submodule is only linked to the checkout, so the commit would seem to have today's
+        // files.
         if let Some((path, _)) = changed.iter().find(|(_, entry)| entry.mode == SUBMODULE) {
             let name = path.strip_prefix(&checkout.git.directory).unwrap_or(path);
             return Err(format!("the submodule {} has changed", name.display()));
@@ -52,11 +58,13 @@ impl Tree {
 
     /// Writes what the commit has at a place, and all that leads there.
     pub(super) fn write(&mut self, place: &Path, depth: Depth) -> io::Result<()> {
+        // A link may lead out of the snapshot, where nothing may be written, or around in a circle.
         let is_new = place.starts_with(&self.top) && self.written.insert((place.to_owned(), depth));
         let Some(parent) = place.parent().filter(|_| is_new) else {
             return Ok(());
         };
 
+        // The parent may be a link. Only once it is written does the real name of the place show.
         self.write(parent, Depth::Itself)?;
         if let Some((parent, name)) = self.real_name(parent).zip(place.file_name()) {
             self.write_entries(&[parent.join(name)].into(), Depth::Itself)?;
@@ -65,6 +73,8 @@ impl Tree {
             return Ok(());
         };
 
+        // git lists only files. Cutting their names one level below the directory gives its
+        // entries.
         let (length, behind_links) = match depth {
             Depth::All => (usize::MAX, Depth::All),
             _ => (directory.iter().count() + 1, Depth::Itself),
@@ -108,21 +118,24 @@ impl Tree {
     fn write_entries(&mut self, names: &BTreeSet<PathBuf>, behind_links: Depth) -> io::Result<()> {
         for name in names {
             let (path, place) = (self.checkout.git.directory.join(name), self.top.join(name));
-            let Some(first) = self
-                .files_at(name)
-                .next()
-                .filter(|_| place.symlink_metadata().is_err())
-            else {
+            let Some(first_file) = self.files_at(name).next() else {
                 continue;
             };
+            let is_written = place.symlink_metadata().is_ok();
+            if is_written {
+                continue;
+            }
 
-            fs::create_dir_all(place.parent().unwrap_or(&place))?;
-            match path
+            // An unchanged file is copied from the checkout, which saves a call of git.
+            let unchanged = path
                 .symlink_metadata()
                 .ok()
-                .filter(|_| !self.changed.contains_key(&path))
-            {
-                _ if first != name => fs::create_dir(place)?,
+                .filter(|_| !self.changed.contains_key(&path));
+            let is_directory = first_file != name;
+
+            fs::create_dir_all(place.parent().unwrap_or(&place))?;
+            match unchanged {
+                _ if is_directory => fs::create_dir(place)?,
                 Some(same) if same.is_file() => fs::copy(path, place).map(drop)?,
                 Some(same) if same.is_symlink() => symlink(fs::read_link(path)?, place)?,
                 Some(_submodule) => symlink(path, place)?,
@@ -130,6 +143,7 @@ impl Tree {
             }
         }
 
+        // A link whose target is not written would look like a missing file.
         for name in names {
             let place = self.top.join(name);
             if let Ok(target) = fs::read_link(&place) {
