@@ -3,7 +3,7 @@
 mod documents;
 mod faults;
 
-use self::faults::{code_of, told};
+use self::faults::{code_of, error_handle};
 use super::call::Call;
 use super::host::{
     Check, Data, Elements, Equality, ErrorHandle, Failure, Format, Handle, Host, Part, Place,
@@ -238,7 +238,7 @@ impl Host for EvaluatorHost<'_> {
 
     fn error(&mut self, value: Handle) -> Option<ErrorHandle> {
         match self.ev.view().unwrap(self.val(value)).data {
-            Of::Err(e) => Some(told(e)),
+            Of::Err(e) => Some(error_handle(e)),
             _ => None,
         }
     }
@@ -246,7 +246,7 @@ impl Host for EvaluatorHost<'_> {
     fn fault(&mut self, text: String, at: Place, incomplete: bool) -> ErrorHandle {
         let code = code_of(incomplete);
         let args = vec![Arg::Text(text.into())];
-        told(self.fault_of(code, "{}", args, &[at]))
+        error_handle(self.fault_of(code, "{}", args, &[at]))
     }
 
     fn placed_fault(&mut self, text: String, at: Option<Handle>, incomplete: bool) -> ErrorHandle {
@@ -254,7 +254,7 @@ impl Host for EvaluatorHost<'_> {
         let at = at.map(Place::Parts);
         let fault = self.fault_of(code_of(incomplete), "{}", args, at.as_slice());
         self.ev.set_error_path(fault);
-        told(fault)
+        error_handle(fault)
     }
 
     fn is_incomplete(&mut self, error: ErrorHandle) -> bool {
@@ -267,7 +267,7 @@ impl Host for EvaluatorHost<'_> {
         };
         let Of::List(open) = self.ev.node(x).base().data else {
             return match self.ev.node(x).base().data {
-                Of::Err(e) => Err(told(e)),
+                Of::Err(e) => Err(error_handle(e)),
                 _ => Ok(None),
             };
         };
@@ -352,10 +352,10 @@ impl Host for EvaluatorHost<'_> {
             Ok(data) => Ok(data),
             Err(_) if purpose == Purpose::Template => {
                 let mut faults = Vec::new();
-                self.no_data(self.val(value), &mut faults);
+                self.add_errors_for_open_parts(self.val(value), &mut faults);
                 Err(Failure::Errors(faults))
             }
-            Err(DataError::Error(e)) => Err(Failure::Error(told(e))),
+            Err(DataError::Error(e)) => Err(Failure::Error(error_handle(e))),
             Err(DataError::NotData(e)) => {
                 let pos = self.ev.view().pos_of(e.value);
                 Err(self.not_data(e.incomplete, e.text, pos))
@@ -415,7 +415,7 @@ impl Host for EvaluatorHost<'_> {
         };
         let e = self.valid(v, Check::Whole);
         if e.is_some() {
-            Err(Failure::Error(told(e)))
+            Err(Failure::Error(error_handle(e)))
         } else {
             Ok(())
         }
@@ -436,7 +436,7 @@ impl Host for EvaluatorHost<'_> {
             } else {
                 e
             };
-            Err(Failure::Error(told(e)))
+            Err(Failure::Error(error_handle(e)))
         } else {
             Ok(())
         }
@@ -448,7 +448,7 @@ impl Host for EvaluatorHost<'_> {
             .compare_by(self.val(comparator).vertex()?, self.val(x), self.val(y));
         // A field that is missing in an element can't be added later.
         Some(less.map_err(|e| {
-            Failure::Error(told(if self.ev.is_unknown(e) {
+            Failure::Error(error_handle(if self.ev.is_unknown(e) {
                 e
             } else {
                 self.ev.errors.made_fatal(e)
@@ -462,7 +462,7 @@ impl Host for EvaluatorHost<'_> {
             .vertex()
             .unwrap_or_else(|| self.ev.new_operand([Conjunct::of_value(schema)]));
         self.ev.finalize(schema);
-        openapi::document(self.ev, schema, request).map_err(|e| Failure::Error(told(e)))
+        openapi::document(self.ev, schema, request).map_err(|e| Failure::Error(error_handle(e)))
     }
 
     fn field(&mut self, value: Handle, name: &str) -> Option<Handle> {

@@ -11,10 +11,12 @@ use crate::syntax::format::Style;
 use crate::syntax::source::Pos;
 
 /// Returns the handle by which functions refer to an error.
-pub(super) fn told(e: ErrId) -> ErrorHandle {
+pub(super) fn error_handle(e: ErrId) -> ErrorHandle {
     ErrorHandle(u64::from(e.0))
 }
 
+/// An incomplete error may go away once more is known, so the call is tried again. Any other is
+/// final.
 pub(super) fn code_of(incomplete: bool) -> Code {
     if incomplete {
         Code::Incomplete
@@ -27,11 +29,11 @@ impl EvaluatorHost<'_> {
     /// Returns an error that has only a message.
     pub(super) fn fail(&mut self, code: Code, text: String) -> Val {
         let args = vec![Arg::Text(text.into())];
-        Val::bare(Of::Err(self.push_fault(code, "{}", args, Vec::new())))
+        Val::bare(Of::Err(self.push_error(code, "{}", args, Vec::new())))
     }
 
     /// Creates an error without a path, which the call will provide.
-    fn push_fault(
+    fn push_error(
         &mut self,
         code: Code,
         template: &'static str,
@@ -53,9 +55,10 @@ impl EvaluatorHost<'_> {
     /// Returns an error with a string and places.
     pub(super) fn fault_at(&mut self, code: Code, text: String, places: &[Pos]) -> ErrorHandle {
         let args = vec![Arg::Text(text.into())];
-        told(self.push_fault(code, "{}", args, places.to_vec()))
+        error_handle(self.push_error(code, "{}", args, places.to_vec()))
     }
 
+    /// Creates an error that points to the source of some arguments.
     pub(super) fn fault_of(
         &mut self,
         code: Code,
@@ -72,16 +75,16 @@ impl EvaluatorHost<'_> {
                 }
             }
         }
-        self.push_fault(code, template, args, places)
+        self.push_error(code, template, args, places)
     }
 
     /// Returns the error of one message.
     pub(super) fn error_of(&mut self, message: MsgId) -> ErrorHandle {
-        told(self.ev.errors.of_message(Code::Eval, message, VId::NONE))
+        error_handle(self.ev.errors.of_message(Code::Eval, message, VId::NONE))
     }
 
     /// Adds an error for each part of a value that is not concrete data.
-    pub(super) fn no_data(&mut self, v: Val, out: &mut Vec<ErrorHandle>) {
+    pub(super) fn add_errors_for_open_parts(&mut self, v: Val, out: &mut Vec<ErrorHandle>) {
         let plain = self.ev.view().plain_default(v);
         let base = match plain.data {
             Of::Vertex(x) => self.ev.node(x).base(),
@@ -91,15 +94,19 @@ impl EvaluatorHost<'_> {
             (Of::Vertex(x), Of::Struct | Of::List(_)) => {
                 for a in self.ev.printed_arcs(x) {
                     let arc = self.ev.node(a);
+
+                    // Definitions, hidden fields and optional fields are not exported, so they may
+                    // stay open.
                     let field = arc.label().is_string() || arc.label().is_int();
                     if field && arc.arc() == ArcType::Member {
-                        deeper(|| self.no_data(Val::bare(Of::Vertex(a)), out));
+                        deeper(|| self.add_errors_for_open_parts(Val::bare(Of::Vertex(a)), out));
                     }
                 }
             }
-            (_, Of::Err(e)) if !self.ev.errors.incomplete(e) => out.push(told(e)),
+            (_, Of::Err(e)) if !self.ev.errors.incomplete(e) => out.push(error_handle(e)),
             (_, data) if !matches!(data, Of::Err(_)) && self.ev.view().is_concrete(base) => {}
             _ => {
+                // A type such as `string` may still become concrete, so this error is incomplete.
                 let first = v
                     .vertex()
                     .and_then(|x| self.ev.conjuncts(self.ev.deref(x)).first());

@@ -44,7 +44,9 @@ impl Lowerer<'_> {
         };
 
         let expr = match target {
+            // `_` is the top value, and can name no field.
             _ if label == Label::NONE => return self.val(Data::Kind(Kind::TOP), x),
+            // Names are resolved for each file, so one without a target may be in another file.
             None if !self.is_in_package(label) => return self.undeclared(x, name),
             None | Some(Declared::Field) => field(label),
             Some(Declared::Import(spec)) => {
@@ -55,6 +57,7 @@ impl Lowerer<'_> {
                 label: self.let_label(id, name),
             },
             Some(Declared::ValueAlias(_)) => Expr::ValueRef { up, label },
+            // The `X` of `X=name: value` stands for the field.
             Some(Declared::FieldAlias(id)) => match self.label_form(id) {
                 LabelForm::Fixed(written) => field(self.fixed_label(written)),
                 LabelForm::Computed(key) => computed(self.computed_label(key)),
@@ -62,6 +65,7 @@ impl Lowerer<'_> {
                     computed(self.add(Expr::LabelRef { up: 0, label }, pos, x))
                 }
             },
+            // The `X` of `[X=string]: value` stands for the text of the label.
             Some(Declared::LabelAlias(id)) => match self.label_form(id) {
                 LabelForm::Fixed(written) => {
                     let label = self.fixed_label(written);
@@ -142,7 +146,8 @@ impl Lowerer<'_> {
         label::identifier(&mut self.e.names, name, &self.around.id)
     }
 
-    /// Returns a label that no other `let` has.
+    /// Returns a label that no other `let` has. Two structs that each say `let x` may be unified,
+    /// and their values must not meet.
     pub(super) fn let_label(&mut self, id: DeclId, name: Name) -> Label {
         *self.let_labels.entry(id).or_insert_with(|| {
             self.e.let_count += 1;
@@ -179,6 +184,7 @@ impl Lowerer<'_> {
 
     /// Lowers a computed label once, for its field and all uses of its alias.
     pub(super) fn computed_label(&mut self, x: ExprId) -> XId {
+        // The placeholder ends the recursion of a label that uses its own alias.
         let known = self.computed_labels.insert(x, XId::NONE);
         let lowered = known.unwrap_or_else(|| self.expr(x));
         self.computed_labels.insert(x, lowered);

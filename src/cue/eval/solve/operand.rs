@@ -88,6 +88,8 @@ impl Evaluator {
             wait,
         } = self.pick(v)?;
         match value.data {
+            // More conjuncts can only confirm a number or a string, or make it an error. So the
+            // reader need not wait for them.
             _ if value.is_atom() => return Ok(value),
             Data::Struct | Data::List(_) => return Ok(Val::of(vertex)),
             // Its waiting clauses are noted where they could write, and may not matter to the
@@ -100,6 +102,8 @@ impl Evaluator {
         match value.data {
             Data::Err(error) => Err(error),
             Data::Disj(_) => Err(self.unresolved(value, self.reg.src)),
+            // In `a: b + 1, b: a - 1`, the value of `b` is not concrete only because its own step
+            // is still running. That is a cycle, which another conjunct may yet break.
             _ if wait.is_undecided || self.open_steps(vertex).iter().any(is_running) => {
                 Err(ErrId::CYCLE)
             }
@@ -107,6 +111,8 @@ impl Evaluator {
         }
     }
 
+    /// Returns true if a struct is unknown only in its clauses and computed labels. In `{name:
+    /// "db", if ready {port: 1}}`, a reader of `name` need not wait for `ready`.
     pub(crate) fn is_partial(&self, v: VId, error: ErrId) -> bool {
         let vertex = &self.vertices[v];
         let is_clause =
@@ -149,6 +155,8 @@ impl Evaluator {
                 value = self.values[d].values[0];
             }
 
+            // A default holds only until something overrides it. If a waiting step turns `*1 | int`
+            // into 2, whatever was computed from 1 is wrong, so that read has to be checked later.
             let is_chosen = self.vertices[v].has_choices
                 && !matches!(
                     value.data,
@@ -162,15 +170,10 @@ impl Evaluator {
             }
             match value.data {
                 Data::Vertex(next) => v = next,
-                Data::Struct | Data::List(_) if wait.is_undecided => {
-                    self.reg.wait.add(wait);
-                    return Ok(Picked {
-                        vertex: v,
-                        value,
-                        wait,
-                    });
-                }
-                _ => {
+                data => {
+                    if wait.is_undecided && matches!(data, Data::Struct | Data::List(_)) {
+                        self.reg.wait.add(wait);
+                    }
                     return Ok(Picked {
                         vertex: v,
                         value,
@@ -201,6 +204,8 @@ impl Evaluator {
     pub(super) fn read_labels(&mut self, v: VId) -> Result<(), ErrId> {
         let wait = self.settle(v, Question::Labels);
         self.reg.wait.add(wait);
+
+        // A loop over only the known fields would drop resources, which a plan would then destroy.
         if let Some(unknown) = self.unknown_values().unknown_shape(v, None) {
             return Err(unknown);
         }

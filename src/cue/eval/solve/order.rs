@@ -5,6 +5,9 @@
 //! those take no step, and even precede the own fields of a struct further down. A computed
 //! label or an embedding that reads its own struct comes last, and several of them come in reverse.
 //! That is how `cue` orders them, and the order of a list is data.
+//!
+//! For example, `[for name, _ in zones {name}]` may assign subnets by position, so another order
+//! would replace them. Each declaration gets a [`Rank`], and a field takes the least of its own.
 
 mod clauses;
 
@@ -167,6 +170,8 @@ impl Evaluator {
                     .flatten()
                     .copied(),
             );
+
+            // A pattern such as `[string]: T` constrains a field, but does not bring it about.
             all.filter(|(place, _)| self.frames[*place].turn != Turn::Pattern)
                 .map(|(place, x)| {
                     let rank = self.rank_of_label(v, place, x, first.unwrap_or_default());
@@ -346,6 +351,8 @@ impl Evaluator {
         own.is_some_and(|(own, _)| fields.filter(|(label, _)| *label == own).count() == 1)
     }
 
+    /// Walks from the top of the file down to a declaration. Each field on the way closes the delay
+    /// of one level, and each loop or reference adds to the current one.
     fn rank(&self, v: VId, place: PlaceId, x: XId, depth: u32) -> Rank {
         let mut rank = Rank::default();
         let mut delay = Delay::default();
