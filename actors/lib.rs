@@ -5,12 +5,9 @@
 //! |---|---|---|---|
 //! | `Planner` | 1 | the session, nodes, locks | the run fails; what it wrote is recorded |
 //! | `Evaluator` | 1 | planner, nodes | the run fails before more is applied |
-//! | `Node` | 1 for each node that a change reaches | planner | this node fails, and its dependents
-//! are blocked |
-//! | `Provider` | 1 for each configuration that is needed | planner, nodes | calls in flight fail;
-//! the next plan reads their objects first |
-//! | `Lock` | 1 for each node that an apply writes | its node, planner | the apply makes no further
-//! change |
+//! | `Node` | 1 for each affected node | planner | it fails, and its dependents are blocked |
+//! | `Provider` | 1 for each configuration | planner, nodes | its running calls fail |
+//! | `Lock` | 1 for each changed node | its node, planner | the apply makes no further change |
 //! | `Transaction` | 1 for each plan and apply | planner, nodes | nothing more is applied |
 //!
 //! Modules import in one direction: session, planner, node, then the other actors. An actor knows

@@ -139,6 +139,7 @@ impl Session {
             return false;
         }
 
+        // A loop over the result of a data source may still declare a resource with `$import`.
         let may_find_more_nodes = !self.graph.open.containers.is_empty();
         let mut declared = self.graph.nodes.iter().map(|node| &node.decl);
         may_find_more_nodes || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())

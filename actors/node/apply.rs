@@ -224,6 +224,8 @@ impl Run<'_> {
             return Err(StepFailure::NotStarted);
         }
 
+        // A replacement is about to destroy its old object. From now on a refusal elsewhere must
+        // let it create the new one, or the service would stay down.
         if let Some(outage) = self.outage
             && self.work.subject.ends_first()
         {

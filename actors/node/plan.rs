@@ -1,6 +1,6 @@
 //! Plans one node with its provider: reads the object if that is due, and asks what has to change.
 //!
-//! `visit.rs` calls [`run`] with an [`PlanGoal`]: to plan a declared node, to plan a delete, or
+//! `visit.rs` calls [`run`] with a [`PlanGoal`]: to plan a declared node, to plan a delete, or
 //! only to read.
 //!
 //! Provider calls are made only under one of the `-parallelism` permits. What a read has found is
@@ -106,7 +106,7 @@ struct Refreshed {
     plans_change: bool,
 }
 
-/// Starts the provider if needed, and does what the aim asks for.
+/// Starts the provider if needed, and does what the goal asks for.
 async fn ask_provider(
     context: &NodeContext,
     work: &mut PlanWork,
@@ -164,6 +164,8 @@ async fn plan_declared(
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<PlannedNode, PluginError> {
+    // A record from Terraform's file has no hash to compare. If the provider plans no change for
+    // it, a quick plan can skip the request to the cloud.
     if task.plans_first
         && let Some(entry) = Box::pin(plan_without_refresh(context, work, task, asked)).await?
     {

@@ -70,6 +70,8 @@ pub(super) async fn apply_plan(
         lock_timeout,
         mut options,
     } = request;
+
+    // Without its provisioner, an object would be recorded as ready although it is half set up.
     if context.nodes.local_exec.is_none() {
         super::refuse_commands(&plan.changes, &context.graph.spelling)?;
     }
@@ -104,6 +106,8 @@ pub(super) async fn apply_plan(
         return apply(PlanPart { plan: *plan, later }).await;
     };
 
+    // Another job holds some of these resources. This one applies the rest meanwhile, and plans
+    // again afterwards, since that job changes what the plan was made from.
     let mut applied = Applied::default();
     if let Some(part) = free::part(context, &plan, &awaited).await? {
         applied = apply(part).await?;
@@ -430,6 +434,7 @@ impl ApplyRun<'_> {
         errors.retain(|error| Some(error) != stopped.as_ref());
         errors.extend(stopped);
 
+        // Ctrl-C between two steps fails neither of them. The apply must still not report success.
         let only_waits = has_postponed && !self.context.cancellation.is_set();
         if applied.not_started > 0 && errors.is_empty() && !only_waits {
             let text = "the apply was interrupted before everything was started";

@@ -91,6 +91,9 @@ impl DestroyGate {
             .iter()
             .map(|index| graph.recorded_lifecycle(Some(*index), record))
             .collect();
+
+        // A test has to clean up after a module that sets `prevent_destroy`, or it would leave a
+        // database behind on every run.
         if graph.conventions.is_cleanup() {
             written = vec![pravo_model::RecordedLifecycle::default()];
         } else if written.is_empty() {
@@ -127,6 +130,8 @@ impl DestroyGate {
 
     /// Returns another record that holds the same object, and wants it to stay.
     fn other_holder<'a>(&'a self, record: &'a Record, cause: DestroyCause) -> Option<&'a Address> {
+        // Somebody renames a bucket by importing it at the new address and deleting the old block.
+        // Destroying the old record would take the bucket from the new one.
         for twin in self.twins(record) {
             if !self.removed.contains(&twin.addr) || self.is_kept(twin, record) {
                 return Some(&twin.addr);

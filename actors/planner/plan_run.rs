@@ -268,6 +268,8 @@ impl<'a> PlanRun<'a> {
         let transaction = context.transaction(&txn, kind).on_trunk(trunk);
 
         options.replace = requests::replaced(&options.replace, &context.graph, &records);
+
+        // An apply may plan several times. `-replace` must not replace its object in each round.
         options.replace.retain(|it| !options.done.contains_key(it));
         let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = options.replace.iter().map(replace).collect();
@@ -477,6 +479,8 @@ impl<'a> PlanRun<'a> {
         } else {
             self.findings.undeclared()
         };
+
+        // With `-target`, a resource that somebody has removed elsewhere in the text has to stay.
         addresses.retain(|address| !self.findings.left_out.contains(address));
 
         let left_locks = self.left_locks();

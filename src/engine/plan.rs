@@ -185,10 +185,15 @@ impl Planned {
                 "a read-only plan cannot be applied directly; save it, and apply the file",
             ));
         }
+
+        // So far Terraform's state was only read into memory. What an apply recorded there would be
+        // lost.
         if self.run.is_temporary {
             self.take_over_and_plan_again(Purpose::Apply)?;
         }
 
+        // While the person was reading the plan, another root may have changed an output that it
+        // uses, or an admin may have added a policy.
         if self.has_paused {
             self.context.check_outputs(&self.run.location, false)?;
         }
@@ -343,6 +348,9 @@ impl Planned {
         self.context.start_collecting_warnings();
         let (run, again) =
             start_and_plan(&self.context, &options, &self.earlier, &self.given_rules)?;
+
+        // Terraform may have applied since the plan was shown. The person has not agreed to
+        // whatever follows from that.
         if !have_same_effects(again.plan(), self.document.plan()) {
             return Err(Error::stale(format!(
                 "the plan has changed since it was shown; run {} again",

@@ -108,6 +108,9 @@ fn apply_selection(
             },
         )
     })?;
+
+    // A job that died after its last change may not have written Terraform's file. Running it again
+    // makes up for that.
     if saved.finished {
         let applied = request.already_applied(context, &name);
         return request.publish(&context.as_planned(saved), Ok(applied));

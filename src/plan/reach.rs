@@ -86,6 +86,7 @@ pub struct DeclaredNode<'a> {
 
 /// Compares the configuration with the one that was last applied.
 fn configuration_cause(record: &Record, now: &DeclaredNode<'_>) -> Option<Reason> {
+    // There is no hash while a value is unknown, such as the ID of a subnet that is replaced.
     let Some(hash) = now.config_hash else {
         return Some(Reason::InputsUnknown(now.waits_for.to_vec()));
     };

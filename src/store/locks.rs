@@ -116,6 +116,7 @@ impl Locker {
 
     /// Returns the status of a lock, checking its process if that is on this machine.
     pub fn lease_status(&self, lock: &Lock) -> LeaseStatus {
+        // This process is alive, so a lock that it has left behind itself would look held.
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return LeaseStatus::Stale;
         }

@@ -229,6 +229,8 @@ impl Evaluation {
         };
 
         let mut schema = std::borrow::Cow::Borrowed(&linked.schema.block);
+
+        // Its configuration is yet to be generated, so it can have none of the required blocks.
         if resource.is_placeholder {
             for nested in &mut schema.to_mut().blocks {
                 nested.min_items = 0;

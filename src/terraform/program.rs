@@ -108,6 +108,9 @@ impl Program {
                 .filter_map(|it| errors.keep(program.link_resource(module, it, &mut types)));
             program.resources.push(Vec::from_iter(linked));
         }
+
+        // A resource that failed is missing from `resources`, so the steps below would find others
+        // at its index.
         errors.check()?;
         for module in 0..program.configuration.modules.len() {
             program.link_imports(module)?;
@@ -269,6 +272,8 @@ impl Program {
                     .span
                     .invalid("only a managed resource can be imported"));
             }
+
+            // The object would be read from one account, and then managed in another.
             if let Some(provider) = &import.provider
                 && provider.name != resource.provider.name
             {

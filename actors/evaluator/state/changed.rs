@@ -79,6 +79,8 @@ impl EvalState {
             is_affected[index] = dependencies.any(|it| is_affected[*it]);
 
             if let Some((_, mut reason)) = suspects.next_if(|(node, _)| *node == index) {
+                // Nothing above this node can change, so its inputs are final. If it equals its
+                // record, the plan need not pass through all that depends on it.
                 if reason == DirtyReason::Unchecked && !is_affected[index] {
                     if self.is_skipped_with_known_inputs(index) {
                         continue;

@@ -195,6 +195,8 @@ impl Run<'_> {
         if approved == Action::Replace && proposal.action == Action::Update {
             return Ok(Remaining::Change);
         }
+
+        // A reviewer who has approved an update of a database has not approved its replacement.
         if approved != proposal.action {
             return Err(StepFailure::Differs(format!(
                 "the provider now plans {} instead of {}",
@@ -270,6 +272,8 @@ impl Run<'_> {
         let answer = match self.call(client, &request, operation).await {
             Ok(answer) => answer,
             Err(problem) => {
+                // A plugin that crashed may have reached the cloud first. Even one that refused an
+                // update may have made half of it, so the next plan has to read the object.
                 let is_unknown = problem.is_lost() || self.cancellation().are_calls_stopped();
                 let stopped = self.provider_failed(problem);
                 if is_unknown {

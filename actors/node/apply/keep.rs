@@ -220,6 +220,8 @@ impl Run<'_> {
         let (found, warnings) = read.map_err(|problem| self.provider_failed(problem))?;
         self.annotate(warnings);
 
+        // With credentials of the wrong account, every record would be tied to that account, and
+        // later quick plans would see no reason to look.
         if found.data.is_null() {
             return Err(self.fail(format!(
                 "its object is not found, and the plan has not refreshed it; check the region and \

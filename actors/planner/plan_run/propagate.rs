@@ -63,6 +63,9 @@ impl PlanRun<'_> {
             if drifted.is_empty() || self.context.cancellation.is_set() {
                 return Ok(PropagationOutcome::Done);
             }
+
+            // An earlier round has used that record to decide which instances exist. The graph
+            // itself may be wrong, which no further pass can mend.
             if drifted.iter().any(|index| self.answered[*index]) {
                 return Ok(PropagationOutcome::Outdated);
             }

@@ -93,6 +93,8 @@ fn apply_saved(
 ) -> Result<Ending, Failure> {
     let project = &context.project;
     refuse_mock_outputs(context)?;
+
+    // Whoever types `-destroy` with an ordinary plan has mixed up two files.
     if context.global.folder.expects_destroy && !plan.read(project)?.as_document().is_destroy() {
         return Err(Failure::new(
             "-destroy is given, and the saved plan is no destroy",
@@ -184,6 +186,8 @@ pub(super) fn prepare(
 
     // OpenTofu takes the answer from a pipe too.
     let can_ask = system::stdin_is_terminal() || context.global.compat_mode == CompatMode::OpenTofu;
+
+    // In CI the question would wait until the job times out.
     if !arguments.auto_approve && !can_ask {
         let command = if options.destroy { "destroy" } else { "apply" };
         return Err(Failure::new(format!(

@@ -30,6 +30,8 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     }
 
     let ui = context.ui;
+
+    // A plan can take minutes, so a path that is of no use is refused before it.
     if let Some(file) = &arguments.out {
         context.project.check_plan_file(file)?;
     }
@@ -45,6 +47,8 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
             file.display()
         ));
 
+        // A file outside the configuration declares nothing, so a plan would only fail on the
+        // imports again.
         let needs_plan = arguments.out.is_some() || arguments.store || arguments.detailed_exitcode;
         if !needs_plan && !is_in_configuration(context.project.root(), file) {
             ui.say("To plan the imports, move its blocks to a .tf file of this folder.\n");

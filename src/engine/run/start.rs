@@ -65,6 +65,9 @@ impl<'a> PendingRun<'a> {
         let mut loaded = context.wait(LoadedState::read(&reader, reading))?;
 
         let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
+
+        // A killed move can leave a record at both addresses, and the old one would look removed
+        // from the configuration. A plan that may not write finishes the move in memory only.
         if has_unfinished_moves && carries_writes(&specification) {
             moves::as_finished(&mut loaded.records);
         } else if has_unfinished_moves {
@@ -73,6 +76,8 @@ impl<'a> PendingRun<'a> {
             has_unfinished_moves = false;
         }
 
+        // The state has no lineage yet. The plan names its place instead, so that nobody applies it
+        // to the state of another environment.
         if opened.is_temporary && options.save {
             let backend = specification.settings().backend.as_ref();
             options.take_over = backend.map(|it| PendingTakeOver {
@@ -237,6 +242,7 @@ pub(super) fn locker_for(
     let waits = writes_later(specification, options) && !options.records_refresh;
     let writes = &mut options.writes;
 
+    // A refresh must not put plain values into a state that is meant to be encrypted.
     let awaits_seal = !state.is_sealed() && context.storage.wants_seal();
     if *writes != WritePolicy::All && (awaits_seal || !may_write(opened)) {
         *writes = WritePolicy::Nothing;

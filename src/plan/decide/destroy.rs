@@ -42,9 +42,15 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
     if lifecycles.iter().any(|it| it.forget) {
         return Leave(DestroyRefusal::Kept);
     }
+
+    // A plan has imported a mistyped ID, and the block is deleted again. The object is somebody
+    // else's.
     if is_unconfirmed_import(request) {
         return Leave(DestroyRefusal::UnconfirmedImport);
     }
+
+    // Another resource still manages the object. A removal can just drop this record, but a
+    // replacement has no way to do what its plan says.
     if let Some(other) = request.also_held_by {
         let objection = DestroyRefusal::AlsoHeld(other.clone());
         return if is_replaced {
@@ -58,6 +64,9 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
     if is_protected {
         return Refuse(DestroyRefusal::Protected);
     }
+
+    // A resource claims this record by a move that did not happen, for example because it has a
+    // record already. Its author meant to keep the object.
     if let Some(other) = request.named_by
         && matches!(
             request.cause,
@@ -66,9 +75,13 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
     {
         return Refuse(DestroyRefusal::Named(other.clone()));
     }
+
+    // `destroy` works on a configuration with errors. One of them may hide a `prevent_destroy`.
     if let Some(position) = request.unread_protection {
         return Refuse(DestroyRefusal::UnreadProtection(position.to_owned()));
     }
+
+    // Since the plan was made, a colleague has put a server into the subnet that it destroys.
     if let Some(other) = request.new_dependent {
         return Refuse(DestroyRefusal::NewDependent(other.clone()));
     }
