@@ -1,6 +1,5 @@
 //! The `time` provider, whose resources are fixed timestamps and waits.
 
-mod duration;
 mod functions;
 mod moment;
 mod offset;

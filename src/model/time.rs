@@ -1,5 +1,7 @@
 //! Timestamps and durations, in the text form that states, plans and flags share.
 
+pub mod go_duration;
+
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::num::NonZeroU64;
@@ -159,33 +161,9 @@ pub fn brief_span(span: Duration) -> String {
 }
 
 /// Returns the whole seconds that cover a duration of Go, such as `0`, `1.5m` or `2m500ms`.
-pub fn seconds_in_go(mut text: &str) -> Option<u64> {
-    if text == "0" {
-        return Some(0);
-    }
-
-    let is_digit = |c: char| c.is_ascii_digit() || c == '.';
-    let mut total = 0.0;
-    loop {
-        let (count, rest) = text.split_at(text.find(|c| !is_digit(c))?);
-        let (unit, rest) = rest.split_at(rest.find(is_digit).unwrap_or(rest.len()));
-        let size = match unit {
-            "ns" => 1e-9,
-            "us" | "µs" => 1e-6,
-            "ms" => 1e-3,
-            "s" => 1.0,
-            "m" => 60.0,
-            "h" => 3600.0,
-            _ => return None,
-        };
-
-        total += count.parse::<f64>().ok()? * size;
-        if rest.is_empty() {
-            let span = Duration::try_from_secs_f64(f64::ceil(total)).ok()?;
-            return Some(span.as_secs());
-        }
-        text = rest;
-    }
+pub fn seconds_in_go(text: &str) -> Option<u64> {
+    let nanos = go_duration::unsigned(text)?;
+    nanos.div_ceil(1_000_000_000).try_into().ok()
 }
 
 #[cfg(test)]

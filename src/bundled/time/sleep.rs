@@ -1,8 +1,9 @@
 //! `time_sleep`: a wait when it is made, when it is removed, or both.
 
 use super::moment::Moment;
-use super::{bad_id, duration, parts_of_id, triggers};
+use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Resource, Shape, Stop};
+use pravo_model::time::go_duration;
 use pravo_model::{Data, Entries};
 use std::time::Duration;
 
@@ -59,7 +60,7 @@ impl Sleep {
         let Some(text) = object.text(name) else {
             return Ok(());
         };
-        let nanos = duration::parse(text).ok_or_else(|| {
+        let nanos = go_duration::parse(text).ok_or_else(|| {
             Fault::error(
                 format!("{text:?} is not a duration"),
                 "It must be a number with a unit, such as 30s, and less than 292 years.",
@@ -101,7 +102,7 @@ impl Resource for Sleep {
             .with("id", Moment::now().to_string());
         for (name, text) in DURATIONS.iter().zip(durations) {
             if let Some(text) = text {
-                duration::parse(text).ok_or_else(wrong)?;
+                go_duration::parse(text).ok_or_else(wrong)?;
                 object.set(name, text);
             }
         }

@@ -1,28 +1,29 @@
 //! Durations as Go's standard library writes them: `1h30m`, `-1.5h`, `500ms`.
 
-/// Reads a duration in nanoseconds; `None` if it is none, or longer than 64 bits hold.
-pub(super) fn parse(text: &str) -> Option<i64> {
-    let (negative, mut rest) = match text.strip_prefix('-') {
-        Some(rest) => (true, rest),
-        None => (false, text.strip_prefix('+').unwrap_or(text)),
-    };
-    if rest == "0" {
-        return Some(0);
-    }
-    let mut sum: i128 = 0;
-    loop {
-        let (nanos, tail) = one(rest)?;
-        sum += i128::from(nanos);
-        rest = tail;
-        if rest.is_empty() {
-            break;
-        }
-    }
-    i64::try_from(if negative { -sum } else { sum }).ok()
+/// Returns the nanoseconds of a duration, if they fit in 64 bits.
+pub fn parse(text: &str) -> Option<i64> {
+    let terms = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let nanos = i128::try_from(unsigned(terms)?).ok()?;
+    i64::try_from(if text.starts_with('-') { -nanos } else { nanos }).ok()
 }
 
-/// The first number with its unit, and what follows.
-fn one(text: &str) -> Option<(u64, &str)> {
+/// Returns the nanoseconds of a duration without a sign.
+pub(super) fn unsigned(text: &str) -> Option<u128> {
+    if text == "0" {
+        return Some(0);
+    }
+
+    let (mut sum, mut rest) = first_term(text)?;
+    while !rest.is_empty() {
+        let (nanos, tail) = first_term(rest)?;
+        sum = sum.checked_add(nanos)?;
+        rest = tail;
+    }
+    Some(sum)
+}
+
+/// Returns the nanoseconds of the first number with its unit, and the text after it.
+fn first_term(text: &str) -> Option<(u128, &str)> {
     let (whole, rest) = digits(text);
     let (fraction, rest) = rest.strip_prefix('.').map_or(("", rest), digits);
     if whole.is_empty() && fraction.is_empty() {
@@ -30,7 +31,7 @@ fn one(text: &str) -> Option<(u64, &str)> {
     }
     let end = rest.find(|c: char| c == '.' || c.is_ascii_digit());
     let (name, rest) = rest.split_at(end.unwrap_or(rest.len()));
-    let unit: u64 = match name {
+    let unit: u128 = match name {
         "ns" => 1,
         "us" | "\u{b5}s" | "\u{3bc}s" => 1_000,
         "ms" => 1_000_000,
@@ -39,7 +40,7 @@ fn one(text: &str) -> Option<(u64, &str)> {
         "h" => 3_600_000_000_000,
         _ => return None,
     };
-    let whole: u64 = if whole.is_empty() {
+    let whole: u128 = if whole.is_empty() {
         0
     } else {
         whole.parse().ok()?
@@ -48,7 +49,7 @@ fn one(text: &str) -> Option<(u64, &str)> {
     let fraction = &fraction[..fraction.len().min(18)];
     let scale = 10_f64.powi(i32::try_from(fraction.len()).ok()?);
     let part = fraction.parse::<u64>().unwrap_or(0) as f64 * (unit as f64 / scale);
-    Some((whole.checked_mul(unit)?.checked_add(part as u64)?, rest))
+    Some((whole.checked_mul(unit)?.checked_add(part as u128)?, rest))
 }
 
 fn digits(text: &str) -> (&str, &str) {
