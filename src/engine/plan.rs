@@ -88,15 +88,24 @@ pub struct Planned {
     /// The rules of [`PlanOptions::policies`], and those that have checked the earlier rounds.
     given_rules: NamedRules,
     pub(crate) earlier: EarlierRounds,
-    /// True once a check has let the plan pass.
-    has_passed: bool,
-    /// The options of the apply, once the policies and approvals allow it.
-    admitted: Option<ApplyOptions>,
+    stage: PolicyStage,
+    /// True if any time may have passed since the plan was made.
     has_paused: bool,
     has_emitted_overlaps: bool,
     // Fields are dropped in their order, and the run has to end before its context does.
     pub(crate) run: Run,
     pub(crate) context: ContextGuard,
+}
+
+/// Says how far a plan has come through the policies.
+#[derive(Debug, Default)]
+enum PolicyStage {
+    #[default]
+    Unchecked,
+    /// No policy refuses the plan, so it may be saved. It may still lack approvals.
+    Passed,
+    /// The caller may apply it, with these options.
+    Admitted(ApplyOptions),
 }
 
 impl Planned {
@@ -120,8 +129,7 @@ impl Planned {
             options: options.clone(),
             given_rules,
             earlier,
-            has_passed: false,
-            admitted: None,
+            stage: PolicyStage::Unchecked,
             has_paused: false,
             has_emitted_overlaps: false,
             run,
@@ -137,9 +145,9 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Refused`] if a policy refuses the plan.
     pub fn check(&mut self) -> Result<usize, Error> {
-        if !self.has_passed {
+        if matches!(self.stage, PolicyStage::Unchecked) {
             self.judge()?.fail_if_refused()?;
-            self.has_passed = true;
+            self.stage = PolicyStage::Passed;
         }
 
         let needed = self.document.verdict.approvals_needed.as_ref();
@@ -154,12 +162,13 @@ impl Planned {
     pub fn check_apply(&mut self) -> Result<(), Error> {
         self.run.refuse_copy()?;
         self.run.check_commands(self.document.plan())?;
-        self.admitted = None;
-        self.admitted = Some(self.admit()?);
+
+        // An earlier permission must not outlast a refusal.
+        self.stage = PolicyStage::Unchecked;
+        self.stage = PolicyStage::Admitted(self.admit()?);
         if self.options.purpose == Purpose::Confirm && self.document.needs_consent() {
             self.run.warn_of_outdated_tfstate();
         }
-        self.has_passed = true;
         Ok(())
     }
 
@@ -199,8 +208,8 @@ impl Planned {
         }
 
         let has_new_policies = self.has_paused && self.run.reload_policies()?;
-        let admitted = match self.admitted.take() {
-            Some(admitted) if !has_new_policies => admitted,
+        let admitted = match std::mem::take(&mut self.stage) {
+            PolicyStage::Admitted(admitted) if !has_new_policies => admitted,
             _ => self.admit()?,
         };
 
@@ -360,8 +369,7 @@ impl Planned {
 
         self.run = run;
         self.document = again;
-        self.has_passed = false;
-        self.admitted = None;
+        self.stage = PolicyStage::Unchecked;
         self.keep_collected_warnings();
         Ok(())
     }
