@@ -91,7 +91,7 @@ export async function a_plan_becomes_partly_stale(root) {
   await shows(page, "#inspector .pill", "pending");
   root.run("dan", "apply", "-auto-approve", "-replace", "dns");
   await shows(page, "#list .pill", "partly stale");
-  await shows(page, "#inspector", "Changed since this plan was made: dns.");
+  await shows(page, "#inspector", /Changed since this plan was made:\s*dns\s*The rest/);
   await shows(page, box("dns"), "conflict");
   await isAccessible(page);
   const command = await page.textContent("#inspector .command code");
@@ -302,7 +302,6 @@ resource "terraform_data" "dns" { depends_on = [module.site] }`);
 
   const name = 'module.site["blog"].terraform_data.port["80"]';
   const page = await root.open(await root.view());
-  await page.click("#list .row.group");
   await page.click('#list [data-key="module.site"]');
   await shows(page, "#list .row.group code", '["blog"]');
   await page.fill("#search", name);

@@ -27,9 +27,9 @@ export function counted(count, noun) {
  * Returns the names of a page, and how many more there are.
  * @param {Page<string>} page
  */
-export function names(page) {
+export function names(page, separator = ", ") {
   const left = page.total - page.rows.length;
-  return page.rows.join(", ") + (left ? ` and ${number(left)} more` : "");
+  return page.rows.join(separator) + (left ? ` and ${number(left)} more` : "");
 }
 
 /**

@@ -78,7 +78,8 @@ function verdicts(stored) {
   return [
     ...stored.refusals.map((text) => callout("danger", text)),
     conflicts.total > 0 && callout("danger",
-      "Changed since this plan was made: ", h("code", {}, names(conflicts)), ". The rest can still be applied."),
+      "Changed since this plan was made: ", h("code", { class: "one-per-line" }, names(conflicts, "\n")),
+      "The rest can still be applied."),
     demand && callout(missing ? "warning" : "good", approvals),
     approvedBy.length > 0 && callout("good", `Approved by ${approvedBy.join(", ")}.`),
     difference && !conflicts.total && callout("warning", `This checkout cannot apply it: ${difference}`),

@@ -69,7 +69,8 @@ function level(view, under) {
 async function group(view, row) {
   const selected = view.route.resource ?? "";
   const holdsSelection = [".", "["].some((next) => selected.startsWith(row.under + next));
-  const isOpen = toggled.get(row.under) ?? holdsSelection;
+  // Terraform puts every module under this word, so that closed row would tell nothing.
+  const isOpen = toggled.get(row.under) ?? (holdsSelection || row.under === "module");
   const toggle = () => {
     toggled.set(row.under, !isOpen);
     view.redraw();
