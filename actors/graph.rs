@@ -45,7 +45,7 @@ use std::sync::Arc;
 /// specification.
 #[derive(Debug)]
 pub(crate) struct ResourceGraph {
-    pub(crate) nodes: Vec<DeclaredGraph>,
+    pub(crate) nodes: Vec<GraphNode>,
     /// The edges in both directions, and the index of each address.
     pub(crate) graph: Graph,
     /// The attributes that each edge reads.
@@ -289,8 +289,8 @@ impl ResourceGraph {
     }
 
     /// Returns the text of an objection to destroying the object at an address.
-    pub(crate) fn objection_text(&self, address: &Address, objection: &DestroyRefusal) -> String {
-        objection.text(self.syntax_at(address), &self.spelling)
+    pub(crate) fn refusal_text(&self, address: &Address, refusal: &DestroyRefusal) -> String {
+        refusal.text(self.syntax_at(address), &self.spelling)
     }
 
     /// Returns the index of a declared node.
@@ -374,7 +374,7 @@ impl ResourceGraph {
 
 /// A declared node, with the schema of its type.
 #[derive(Debug)]
-pub(crate) struct DeclaredGraph {
+pub(crate) struct GraphNode {
     pub(crate) decl: Arc<NodeDecl>,
     pub(crate) dependencies: Arc<[Address]>,
     pub(crate) typed: Arc<TypedSchema>,
@@ -412,7 +412,7 @@ impl<'a> DesiredConfig<'a> {
     }
 }
 
-impl DeclaredGraph {
+impl GraphNode {
     /// Combines a configuration with the node's ignored paths.
     pub(crate) fn wants<'a>(&'a self, config: &'a Data, anew: bool) -> DesiredConfig<'a> {
         DesiredConfig {
@@ -457,7 +457,7 @@ fn declared_nodes(
     types: &SchemaRegistry,
     default_age: &Arc<Age>,
     spelling: &Spelling,
-) -> Result<Vec<DeclaredGraph>, RunError> {
+) -> Result<Vec<GraphNode>, RunError> {
     let mut nodes = Vec::with_capacity(declared.nodes.len());
 
     // Teams deploy through data sources, so in a folder the general age does not cover them.
@@ -493,7 +493,7 @@ fn declared_nodes(
             NodeView::Object => IgnoreRule::Terraform,
         };
 
-        nodes.push(DeclaredGraph {
+        nodes.push(GraphNode {
             ignore_rule,
             // The digest only decides on a refresh, which such a node gets anyway.
             tracks_files: sees_local_changes && !is_always_read,
@@ -558,7 +558,7 @@ fn provider_instances(
 
 /// Returns the indexes of the nodes that have or inherit `create_before_destroy`, or whose records
 /// have it.
-fn created_first(nodes: &[DeclaredGraph], records: &Records) -> Vec<usize> {
+fn created_first(nodes: &[GraphNode], records: &Records) -> Vec<usize> {
     // A record may be about to move, so it is looked for under all addresses that a node has had.
     let marked: BTreeMap<&Address, &Record> = records
         .values()
@@ -567,7 +567,7 @@ fn created_first(nodes: &[DeclaredGraph], records: &Records) -> Vec<usize> {
         .collect();
 
     let mut indexes = Vec::new();
-    for (index, DeclaredGraph { decl, .. }) in nodes.iter().enumerate() {
+    for (index, GraphNode { decl, .. }) in nodes.iter().enumerate() {
         let mut addresses = std::iter::once(&decl.address).chain(&decl.extras.from);
         let record = addresses.find_map(|address| marked.get(address).copied());
 
@@ -581,7 +581,7 @@ fn created_first(nodes: &[DeclaredGraph], records: &Records) -> Vec<usize> {
 
 /// Returns a warning for rotations that no plan would notice. Their provider learns only from a
 /// read that the time has passed.
-fn unwatched_rotations(nodes: &[DeclaredGraph]) -> Option<String> {
+fn unwatched_rotations(nodes: &[GraphNode]) -> Option<String> {
     let unwatched: Vec<&Address> = nodes
         .iter()
         .filter(|node| {

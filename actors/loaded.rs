@@ -89,10 +89,10 @@ impl LoadedState {
     ///
     /// # Errors
     /// Fails if a part of it can't be read.
-    pub async fn read(locker: &Locker, reading: StateParts) -> Result<Self, Error> {
+    pub async fn read(locker: &Locker, state_parts: StateParts) -> Result<Self, Error> {
         let state = locker.state();
         let started = Instant::now();
-        let (records, rest) = match reading {
+        let (records, rest) = match state_parts {
             StateParts::Records => (state.records().await?, None),
             StateParts::AtOnce => {
                 let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(locker));
@@ -132,14 +132,14 @@ impl LoadedState {
     pub async fn finish_moves(
         &mut self,
         locker: &Locker,
-        reading: StateParts,
+        state_parts: StateParts,
         writes: &mut WritePolicy,
         spelling: &Spelling,
     ) -> Result<(), RunError> {
         if *writes != WritePolicy::Nothing {
             match locker.finish_moves(&self.records).await {
                 Ok(()) => {
-                    *self = Self::read(locker, reading).await?;
+                    *self = Self::read(locker, state_parts).await?;
                     return Ok(());
                 }
                 Err(LockError::State(_)) if *writes != WritePolicy::All => {

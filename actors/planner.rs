@@ -11,12 +11,12 @@
 
 mod apply_run;
 pub(crate) mod context;
-mod findings;
 mod gate;
 mod gather;
 mod others;
 mod plan_run;
 mod removed;
+mod results;
 
 pub use apply_run::PreviewedTurn;
 

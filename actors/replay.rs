@@ -280,7 +280,7 @@ impl<'a> Replay<'a> {
             // no reason to let a destroy pass.
             if plain.is_protected() && !end.is_protected() && !trace.commit.is_empty() {
                 let commit = trace.commit.clone();
-                trace.doubt(ReplayConflict::Unprotected { commit });
+                trace.add_conflict(ReplayConflict::Unprotected { commit });
             }
         }
 
@@ -288,7 +288,7 @@ impl<'a> Replay<'a> {
         if let Some(ReplayPath { trace, end, .. }) = paths.first().filter(|_| do_agree) {
             let has_own_block =
                 plain.address != start.address || plain.lifecycle.forget && !record.forget;
-            let contradicts = end.address != plain.address || end.course != plain.course;
+            let contradicts = end.address != plain.address || end.outcome != plain.outcome;
             if trace.differs_from(&start) && !(has_own_block && contradicts) {
                 self.result
                     .followed
@@ -298,7 +298,7 @@ impl<'a> Replay<'a> {
 
         // A path on which no commit has touched the record needs no check. The entry itself stays,
         // since it shows that the replay has seen this record.
-        paths.retain(|it| !it.trace.commit.is_empty() || !it.trace.doubts.is_empty());
+        paths.retain(|it| !it.trace.commit.is_empty() || !it.trace.conflicts.is_empty());
         self.result.paths.insert(record.addr.clone(), paths);
     }
 
@@ -320,9 +320,9 @@ impl<'a> Replay<'a> {
 
         for ReplayPath { trace, end, .. } in traces.into_iter().map(|it| ReplayPath::to(own, it)) {
             let has_left = trace.address != node || trace.has_ended();
-            self.result.doubts_held_nodes |= !trace.doubts.is_empty()
+            self.result.doubts_held_nodes |= !trace.conflicts.is_empty()
                 || has_left && own.resources.contains_key(&node)
-                || end.course == ReplayOutcome::Supplanted;
+                || end.outcome == ReplayOutcome::Supplanted;
         }
     }
 
@@ -369,7 +369,7 @@ impl CommitContent {
             Self::Broken => trace.clone(),
             Self::Unread(gap) => {
                 let mut trace = trace.clone();
-                trace.doubt(ReplayConflict::Unread(Arc::clone(gap)));
+                trace.add_conflict(ReplayConflict::Unread(Arc::clone(gap)));
                 trace
             }
         }
@@ -382,8 +382,8 @@ impl ReplayPath {
         let end = own.apply_to(&trace);
         let wanted = own
             .arguments_of(&end.address)
-            .filter(|_| end.course == ReplayOutcome::Recorded);
-        trace.doubts.retain(|doubt| match doubt {
+            .filter(|_| end.outcome == ReplayOutcome::Recorded);
+        trace.conflicts.retain(|conflict| match conflict {
             ReplayConflict::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
             _ => true,
         });

@@ -159,12 +159,12 @@ impl World {
     }
 
     /// Reads the state, and finishes the moves of a process that was killed.
-    pub(crate) fn load(locker: &Locker, reading: StateParts) -> Result<LoadedState, RunError> {
-        let mut loaded = block_on(LoadedState::read(locker, reading)).unwrap()?;
+    pub(crate) fn load(locker: &Locker, state_parts: StateParts) -> Result<LoadedState, RunError> {
+        let mut loaded = block_on(LoadedState::read(locker, state_parts)).unwrap()?;
         if moves::unfinished(&loaded.records).next().is_some() {
             block_on(loaded.finish_moves(
                 locker,
-                reading,
+                state_parts,
                 &mut WritePolicy::All,
                 &Default::default(),
             ))

@@ -18,9 +18,9 @@
 //! This module only computes. `planner/plan_run/others.rs` and `planner/apply_run/turn.rs` read
 //! and write the mark. `docs/internals/decisions/0016-jobs-of-a-trunk.md` has the reasons.
 
-mod stretch;
+mod commit_range;
 
-pub use stretch::{CommitRange, CommitRole};
+pub use commit_range::{CommitRange, CommitRole};
 
 use crate::codes;
 use crate::run::{ErrorKind, RunError};

@@ -100,7 +100,7 @@ impl PlanInput {
 
 /// Work on one node.
 #[derive(Clone, Debug)]
-pub(crate) struct PassInputs {
+pub(crate) struct VisitTask {
     /// The configuration, with unknown parts.
     pub(crate) config: Data,
     /// Its hash, when it is wholly known.
@@ -135,7 +135,7 @@ pub(crate) enum NodeDecision {
     /// A data source that an earlier pass of this plan has read.
     Answered { hash: String, answer: Arc<Data> },
     /// Its provider has to be called.
-    Reach(Box<PassInputs>),
+    Reach(Box<VisitTask>),
     /// A data source that can't be read before the apply.
     Deferred {
         planned: Arc<Data>,

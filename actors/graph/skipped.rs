@@ -83,7 +83,7 @@ impl SkippedEffects {
     /// Asks for no proof of what the plan destroys, because its preview has given that proof.
     pub fn trust_destroys(&mut self) {
         for path in self.paths.values_mut().flatten() {
-            path.trace.doubts.clear();
+            path.trace.conflicts.clear();
         }
     }
 

@@ -1,6 +1,6 @@
 //! Finds the node that takes over a former address.
 
-use super::DeclaredGraph;
+use super::GraphNode;
 use pravo_model::Address;
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use std::collections::HashMap;
 pub(super) struct Successors(HashMap<Address, usize>);
 
 impl Successors {
-    pub(super) fn of(nodes: &[DeclaredGraph]) -> Self {
+    pub(super) fn of(nodes: &[GraphNode]) -> Self {
         let mut indexes = HashMap::new();
         for (index, node) in nodes.iter().enumerate() {
             indexes.extend(node.decl.extras.from.iter().map(|it| (it.clone(), index)));

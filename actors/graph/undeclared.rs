@@ -3,7 +3,7 @@
 
 use super::skipped::{ReplayOutcome, ReplayedRecord, SkippedEffects};
 use super::successors::Successors;
-use super::{DeclaredGraph, ResourceGraph};
+use super::{GraphNode, ResourceGraph};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_plan::order::Graph;
@@ -27,7 +27,7 @@ impl UndeclaredRules<'_> {
         self,
         records: &Records,
         graph: &Graph,
-        nodes: &mut [DeclaredGraph],
+        nodes: &mut [GraphNode],
     ) -> Vec<(Address, Address)> {
         let mut elsewhere = Vec::new();
         if self.own.is_empty() && !self.skipped.is_some_and(SkippedEffects::has_traces) {
@@ -68,7 +68,7 @@ impl UndeclaredRules<'_> {
 
     /// Gives each node the protections that a skipped commit has set for its record, unless it sets
     /// them itself. A queue would have recorded them.
-    pub(super) fn add_skipped_protections(self, graph: &Graph, nodes: &mut [DeclaredGraph]) {
+    pub(super) fn add_skipped_protections(self, graph: &Graph, nodes: &mut [GraphNode]) {
         let Some(skipped) = self.skipped else {
             return;
         };
@@ -76,7 +76,7 @@ impl UndeclaredRules<'_> {
         let successors = Successors::of(nodes);
         let recorded = skipped
             .traces()
-            .filter(|(_, it)| it.course == ReplayOutcome::Recorded);
+            .filter(|(_, it)| it.outcome == ReplayOutcome::Recorded);
         for (home, trace) in recorded {
             if let Some(index) = graph.index(home).or(successors.get(home)) {
                 let lifecycle = &mut Arc::make_mut(&mut nodes[index].decl).extras.lifecycle;
@@ -92,7 +92,7 @@ impl UndeclaredRules<'_> {
     fn fate(self, record: &Record, address: &Address) -> Option<Fate> {
         match self.trace(address) {
             _ if record.mode != Mode::Managed => None,
-            Some(trace) if trace.course == ReplayOutcome::Forgotten => Some(Fate {
+            Some(trace) if trace.outcome == ReplayOutcome::Forgotten => Some(Fate {
                 address: address.clone(),
                 lifecycle: Some(trace.lifecycle),
             }),
@@ -120,7 +120,7 @@ impl ResourceGraph {
     /// Returns the skipped commit that has forgotten a record, if there is one.
     pub(crate) fn forgotten_by(&self, record: &Record) -> Option<String> {
         let trace = self.skipped.as_ref()?.trace(&record.addr)?;
-        (trace.course == ReplayOutcome::Forgotten).then(|| short_hash(&trace.commit))
+        (trace.outcome == ReplayOutcome::Forgotten).then(|| short_hash(&trace.commit))
     }
 
     /// Returns the language that declares an address, or would have to.

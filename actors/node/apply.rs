@@ -24,7 +24,7 @@ pub(crate) use report::{StepOutcome, StepReport};
 pub(crate) use work::{ApplyTarget, ApplyWork, ChangePart};
 
 use crate::cancellation::Cancellation;
-use crate::graph::DeclaredGraph;
+use crate::graph::GraphNode;
 use crate::lock::{Confirm, NoteCreate};
 use crate::node::context::NodeContext;
 use crate::provider::ApplyGuard;
@@ -53,7 +53,7 @@ pub(super) async fn run(
         outage,
         written_record: None,
         triggers: Triggers::default(),
-        files: work.subject.planned_state.files.clone(),
+        files: work.target.planned_state.files.clone(),
         applied_at: None,
         report: StepReport::new(StepOutcome::Done),
         permit: None,
@@ -85,7 +85,7 @@ pub(super) async fn run(
     };
 
     if run.written_record.is_some() {
-        work.subject.record = run.written_record;
+        work.target.record = run.written_record;
     }
     run.report
 }
@@ -133,7 +133,7 @@ struct Run<'a> {
 impl Run<'_> {
     /// Waits for a permit, and does what the plan says for this part.
     async fn carry_out(&mut self) -> Result<(), StepFailure> {
-        let change = Arc::clone(&self.work.subject.change);
+        let change = Arc::clone(&self.work.target.change);
         let graph = Arc::clone(&self.context.graph);
         let declared = graph.index(self.address).map(|index| &graph.nodes[index]);
 
@@ -154,7 +154,7 @@ impl Run<'_> {
         let leaves_objects = change.action == Action::Forget && !change.gone;
         if self.part == ChangePart::End && !leaves_objects {
             self.destroy_deposed_objects().await?;
-            if self.work.subject.creates_first() {
+            if self.work.target.creates_first() {
                 return Ok(());
             }
         }
@@ -179,7 +179,7 @@ impl Run<'_> {
     }
 
     /// Reads a data source. One that belongs to a `check` block may fail with only a warning.
-    async fn read_or_warn(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
+    async fn read_or_warn(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
         match self.read(node).await {
             Err(StepFailure::Failed(error)) if node.decl.extras.may_fail => {
                 self.context
@@ -198,7 +198,7 @@ impl Run<'_> {
             return Ok(());
         };
 
-        let change = Arc::clone(&self.work.subject.change);
+        let change = Arc::clone(&self.work.target.change);
         let planned = planned.clone();
         tokio::task::spawn_blocking(move || checker.enforce(&change, &planned))
             .await
@@ -227,7 +227,7 @@ impl Run<'_> {
         // A replacement is about to destroy its old object. From now on a refusal elsewhere must
         // let it create the new one, or the service would stay down.
         if let Some(outage) = self.outage
-            && self.work.subject.ends_first()
+            && self.work.target.ends_first()
         {
             self.cancellation().begin_outage(outage);
         }
@@ -236,7 +236,7 @@ impl Run<'_> {
 
     /// Marks the lock before an object is created.
     async fn note_create(&self) -> Result<(), StepFailure> {
-        if self.work.subject.change.action == Action::Update {
+        if self.work.target.change.action == Action::Update {
             return Ok(());
         }
         self.still_held(self.work.lock.send(NoteCreate).await)

@@ -21,7 +21,7 @@ use super::ask::{Object, ProviderPlan, ResourceClient};
 use super::stored;
 use crate::diagnostics::{about, not_ready};
 use crate::evaluator::EvaluateConfig;
-use crate::evaluator::state::PassInputs;
+use crate::evaluator::state::VisitTask;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::graph::{DesiredConfig, TypedSchema};
 use crate::node::context::NodeContext;
@@ -59,14 +59,14 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
 
     let has_drifted =
         work.mode == Mode::Managed && refreshed.found.is_some_and(ReadResult::is_drift);
-    let had_cause = match &work.aim {
+    let had_cause = match &work.goal {
         PlanGoal::Declared(_) if work.only_lacks_hash() => {
             refreshed.found.is_some_and(ReadResult::is_drift)
         }
         PlanGoal::Declared(task) => has_drifted || !task.causes.is_empty(),
         _ => false,
     };
-    let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
+    let read_cause = work.goal.read_cause().cloned().unwrap_or(ReadCause::Older);
 
     WorkReport {
         address: work.address,
@@ -119,14 +119,14 @@ async fn ask_provider(
 
     // Rare paths are boxed here and below, because the future of every node is as large as its
     // largest path.
-    if matches!(&work.aim, PlanGoal::Declared(task) if task.import.is_some()) {
+    if matches!(&work.goal, PlanGoal::Declared(task) if task.import.is_some()) {
         Box::pin(import::import(context, work, &plugin, refreshed)).await?;
     }
 
     let work = &*work;
     let asked = work.client(context, &plugin);
 
-    let result = match (&work.aim, work.mode) {
+    let result = match (&work.goal, work.mode) {
         (PlanGoal::Declared(task), Mode::Data) => {
             Box::pin(look_up::look_up(context, work, task, &asked, refreshed)).await
         }
@@ -148,7 +148,7 @@ async fn ask_provider(
         let error = error_of(context, work, problem);
 
         // If a provider refuses a delete, removing the record may be the only way out.
-        if matches!(work.aim, PlanGoal::Delete { .. }) && !refreshed.is_lost {
+        if matches!(work.goal, PlanGoal::Delete { .. }) && !refreshed.is_lost {
             return error.with_way_to_forget(&work.address, &context.graph.spelling);
         }
         error
@@ -160,7 +160,7 @@ async fn ask_provider(
 async fn plan_declared(
     context: &NodeContext,
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<PlannedNode, PluginError> {
@@ -240,7 +240,7 @@ async fn plan_declared(
 async fn plan_without_refresh(
     context: &NodeContext,
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     asked: &ResourceClient<'_>,
 ) -> Result<Option<Entry>, PluginError> {
     let Some(record) = &work.record else {
@@ -363,7 +363,7 @@ fn without_plugin(
     refreshed: &mut Refreshed,
     spelling: &Spelling,
 ) -> Result<PlannedNode, RunError> {
-    let provider = work.aim.provider();
+    let provider = work.goal.provider();
     let mut error = not_ready(&provider.key, problem, spelling);
     if !provider.is_known() {
         for diagnostic in &mut error.diagnostics {
@@ -374,7 +374,7 @@ fn without_plugin(
     }
 
     // Only a new resource whose provider waits for the apply can do without it.
-    let PlanGoal::Declared(task) = &work.aim else {
+    let PlanGoal::Declared(task) = &work.goal else {
         return Err(error);
     };
     if provider.is_known() || work.record.is_some() {
@@ -485,9 +485,9 @@ fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Rea
     }
 
     // The object was read now or in an earlier pass, or there is a reason why it was not.
-    let provider = work.aim.provider();
+    let provider = work.goal.provider();
     let earlier_cause = work.earlier.as_ref().map(|(cause, _)| cause);
-    match work.aim.read_cause().or(earlier_cause) {
+    match work.goal.read_cause().or(earlier_cause) {
         Some(ReadCause::Forced(reason)) => reasons.push(reason.clone()),
         Some(ReadCause::Older) => reasons.push(Reason::Refreshed(drift)),
         None if work.record.is_none() => {}
@@ -515,7 +515,7 @@ fn no_change(prior: &Object) -> ProviderPlan {
 /// Makes the entry of a declared resource from what its provider has proposed.
 fn entry(
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     prior: &Object,
     proposal: ProviderPlan,
     mut reasons: Vec<Reason>,

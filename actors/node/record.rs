@@ -2,7 +2,7 @@
 
 use super::ask::{Object, kept_identity};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{DeclaredGraph, ResourceGraph};
+use crate::graph::{GraphNode, ResourceGraph};
 use pravo_model::record::{Attributes, Mode};
 use pravo_model::transaction::Commit;
 use pravo_model::{AttributePath, Name, PrivateData, Record, Time, TransactionId, json, sensitive};
@@ -40,12 +40,12 @@ impl Writer<'_> {
     /// the apply did not finish it. `old` is the previous record, even for a replaced object.
     pub(crate) fn record(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         object: &Object,
         provider: &ProviderNow,
         hash: &str,
         old: Option<&Record>,
-        succession: GenerationChange,
+        generation_change: GenerationChange,
     ) -> Result<Record, json::Error> {
         let decl = &node.decl;
         let resource_type = &decl.resource_type;
@@ -88,13 +88,13 @@ impl Writer<'_> {
         record.refreshed_at = Some(self.now);
         record.applied_at = (decl.mode == Mode::Managed).then_some(self.now);
         record.extras.commit = self.commit_of(&record, old);
-        self.stamp(&mut record, old, succession);
+        self.stamp(&mut record, old, generation_change);
         if let Some(old) = old {
             record.extras.rest = old.extras.rest.clone();
             record.extras.configured = old.extras.configured.clone();
             record.extras.deposed = old.extras.deposed.clone();
             record.extras.is_imported =
-                old.extras.is_imported && succession == GenerationChange::Continues;
+                old.extras.is_imported && generation_change == GenerationChange::Continues;
         }
         Ok(record)
     }
@@ -117,16 +117,16 @@ impl Writer<'_> {
         &self,
         record: &mut Record,
         old: Option<&Record>,
-        succession: GenerationChange,
+        generation_change: GenerationChange,
     ) {
         record.revision = old.map_or(1, |old| old.revision + 1);
-        let kept = match succession {
+        let kept = match generation_change {
             GenerationChange::Continues => old.and_then(|old| old.generation.clone()),
             GenerationChange::Replaces => None,
         };
         record.generation = kept.or_else(|| Some(self.txn.clone()));
         // Generations are told apart by time, so a slow clock must not make the new one look older.
-        let replaced = old.filter(|_| succession == GenerationChange::Replaces);
+        let replaced = old.filter(|_| generation_change == GenerationChange::Replaces);
         record.updated_at = Some(self.now).max(replaced.and_then(|old| old.updated_at));
         record.txn = Some(self.txn.clone());
     }

@@ -26,7 +26,7 @@ pub(super) async fn declared(
 ) -> VisitReport {
     let index = input.index;
 
-    let finding = match compare_with_record(context, index).await {
+    let visit_outcome = match compare_with_record(context, index).await {
         // Only the provider can say what has to happen.
         Ok(NodeDecision::Reach(task)) => {
             let work = input.work(context, PlanGoal::Declared(task));
@@ -42,11 +42,14 @@ pub(super) async fn declared(
     // The evaluator answers with the attributes that have changed for the dependents.
     let publish = PublishPlanned {
         index,
-        published: finding.published(),
+        published: visit_outcome.published(),
         reached,
     };
     match context.evaluator.ask(publish).await {
-        Ok(outcome) => VisitReport { finding, outcome },
+        Ok(outcome) => VisitReport {
+            visit_outcome,
+            outcome,
+        },
         Err(error) => VisitReport::failed(error),
     }
 }
@@ -54,7 +57,7 @@ pub(super) async fn declared(
 /// Reads a record or plans its delete.
 pub(super) async fn record(context: &NodeContext, work: PlanWork) -> VisitReport {
     VisitReport {
-        finding: VisitOutcome::Asked(Box::new(plan::run(context, work).await)),
+        visit_outcome: VisitOutcome::Asked(Box::new(plan::run(context, work).await)),
         outcome: NodeOutcome::Same,
     }
 }
@@ -100,21 +103,21 @@ fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::W
 async fn check_constraints(
     context: &NodeContext,
     index: usize,
-    mut finding: VisitOutcome,
+    mut visit_outcome: VisitOutcome,
 ) -> VisitOutcome {
-    let object = match finding.published() {
+    let object = match visit_outcome.published() {
         PublishedValue::Planned { object, .. } => Some(object),
         PublishedValue::Same => None,
-        PublishedValue::Failed | PublishedValue::Held => return finding,
+        PublishedValue::Failed | PublishedValue::Held => return visit_outcome,
     };
 
     let checked = context.evaluator.ask(CheckAnswer(index, object)).await;
     if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
-        && let VisitOutcome::Asked(report) = &mut finding
+        && let VisitOutcome::Asked(report) = &mut visit_outcome
     {
         report.result = Err(error);
     }
-    finding
+    visit_outcome
 }
 
 /// The result of visiting a node.
@@ -129,7 +132,7 @@ pub(crate) enum VisitOutcome {
 
 /// The report of a node.
 pub(crate) struct VisitReport {
-    pub(crate) finding: VisitOutcome,
+    pub(crate) visit_outcome: VisitOutcome,
     /// The outcome for its dependents.
     pub(crate) outcome: NodeOutcome,
 }
@@ -137,7 +140,7 @@ pub(crate) struct VisitReport {
 impl VisitReport {
     pub(crate) fn failed(error: RunError) -> Self {
         Self {
-            finding: VisitOutcome::Failed(error),
+            visit_outcome: VisitOutcome::Failed(error),
             outcome: NodeOutcome::Failed,
         }
     }

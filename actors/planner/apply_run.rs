@@ -80,7 +80,7 @@ pub(super) async fn apply_plan(
     let later = options.later.take();
     let is_saved = later.is_some();
     if is_saved {
-        for warning in context.graph.check_skipped(&plan, context.rank())? {
+        for warning in context.graph.check_skipped(&plan, context.job_order())? {
             context.progress.emit(Event::Diagnosed {
                 addr: None,
                 diagnostic: Diagnostic::warning(warning),
@@ -189,7 +189,7 @@ async fn apply_part(
         .of_plan(plan_id, options.approvals)
         .start();
 
-    let renewal = others::renewal(
+    let forced_changes = others::forced_changes(
         &context.graph,
         &plan.header.fingerprint,
         &plan.changes,
@@ -200,8 +200,8 @@ async fn apply_part(
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
-        claim: NewestClaim::of(context, &plan, renewal.as_ref()),
-        renewal,
+        claim: NewestClaim::of(context, &plan, forced_changes.as_ref()),
+        forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
         jobs: take_jobs(&mut plan),
@@ -258,7 +258,7 @@ struct ApplyRun<'a> {
     locks: HashMap<Address, Addr<Lock>>,
     intent: Arc<ApplyIntent>,
     /// The changes that it makes only because of `-replace`.
-    renewal: Option<ForcedChanges>,
+    forced_changes: Option<ForcedChanges>,
     claim: Option<NewestClaim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,
@@ -380,8 +380,8 @@ impl ApplyRun<'_> {
     /// Gives each job its record. A record that changes also learns what its object uses
     /// indirectly.
     fn give_records_to_jobs(&mut self, records: &Records) {
-        for subject in self.jobs.iter_mut().filter_map(|job| job.subject.as_mut()) {
-            let Some(stored) = records.get(&subject.change.address) else {
+        for target in self.jobs.iter_mut().filter_map(|job| job.target.as_mut()) {
+            let Some(stored) = records.get(&target.change.address) else {
                 continue;
             };
 
@@ -390,15 +390,15 @@ impl ApplyRun<'_> {
             if let Some(refresh) = carried.refreshes.get(&stored.addr) {
                 record.value = refresh.merged_into(stored);
             }
-            subject.must_be_written = carried.refreshes.contains_key(&stored.addr)
+            target.must_be_written = carried.refreshes.contains_key(&stored.addr)
                 || carried.moves.contains_key(&stored.addr);
 
-            if subject.change.is_change() {
+            if target.change.is_change() {
                 let used =
                     uses::through_records(stored.used(), |node| Some(&records.get(node)?.value));
                 record.value.add_uses(used.into_iter().cloned());
             }
-            subject.record = Some(Box::new(record));
+            target.record = Some(Box::new(record));
         }
     }
 

@@ -46,16 +46,16 @@ impl RunContext {
     /// one for a later phase.
     pub(super) async fn records(
         &self,
-        reading: StateParts,
+        state_parts: StateParts,
     ) -> Result<LoadedState, pravo_store::Error> {
         match self.loaded.take() {
             Some(loaded) => Ok(loaded),
-            None => LoadedState::read(&self.locker, reading).await,
+            None => LoadedState::read(&self.locker, state_parts).await,
         }
     }
 
     /// Returns the place of this job among the others, unless that does not concern the run.
-    pub(super) fn rank(&self) -> Option<JobOrder<'_>> {
+    pub(super) fn job_order(&self) -> Option<JobOrder<'_>> {
         let holder = self.locker.holder();
         self.trunk.as_ref().map(|trunk| JobOrder { trunk, holder })
     }

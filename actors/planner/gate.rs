@@ -212,8 +212,8 @@ impl DestroyGate {
     }
 
     /// Returns the error about a delete that is refused, with the way out.
-    pub(super) fn refusal(&self, record: &Record, objection: &DestroyRefusal) -> RunError {
-        let summary = match objection {
+    pub(super) fn refusal(&self, record: &Record, refusal: &DestroyRefusal) -> RunError {
+        let summary = match refusal {
             // This message names no address, so it is the same for every record and is shown once.
             DestroyRefusal::UnreadProtection(position) => format!(
                 "nothing is destroyed, because it is not known what the $lifecycle at {position} \
@@ -222,12 +222,12 @@ impl DestroyGate {
             _ => format!(
                 "{}: would be destroyed, but {}",
                 self.graph.spell(&record.addr),
-                self.graph.objection_text(&record.addr, objection)
+                self.graph.refusal_text(&record.addr, refusal)
             ),
         };
-        let help = match objection {
+        let help = match refusal {
             DestroyRefusal::Protected => self.how_to_unprotect(record),
-            _ => advice(&self.graph, &record.addr, objection),
+            _ => advice(&self.graph, &record.addr, refusal),
         };
 
         let diagnostic = Diagnostic::error(summary)
@@ -301,14 +301,10 @@ fn index_new_imports(records: &RecordIndex) -> ByKey {
     by_key
 }
 
-/// Returns advice on how to resolve an objection.
-pub(super) fn advice(
-    graph: &ResourceGraph,
-    address: &Address,
-    objection: &DestroyRefusal,
-) -> String {
+/// Returns advice on how to resolve a refusal.
+pub(super) fn advice(graph: &ResourceGraph, address: &Address, refusal: &DestroyRefusal) -> String {
     let syntax = graph.syntax_at(address);
-    match objection {
+    match refusal {
         DestroyRefusal::Protected => {
             syntax.advice(Problem::ProtectedDestroy, &graph.spelling.commands)
         }

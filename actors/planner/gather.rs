@@ -28,7 +28,7 @@ pub(super) use change::declared_change;
 pub(super) use outputs::recorded_outputs;
 pub(super) use sensitive::mark;
 
-use super::findings::PlanResults;
+use super::results::PlanResults;
 use crate::graph::ResourceGraph;
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
@@ -61,43 +61,43 @@ pub(super) struct PlannedWork {
     pub(super) warnings: Vec<String>,
 }
 
-/// Takes the work out of the findings. Only a plan of `-refresh-only` has `drift`.
+/// Takes the work out of the results. Only a plan of `-refresh-only` has `drift`.
 pub(super) async fn gather(
     context: &RunContext,
-    findings: &mut PlanResults,
+    results: &mut PlanResults,
     options: &Options,
     transaction: &Addr<Transaction>,
     drift: Vec<Change>,
 ) -> Result<PlannedWork, RunError> {
     let graph = &*context.graph;
-    clear_left_locks(context, findings, transaction).await?;
+    clear_left_locks(context, results, transaction).await?;
     if options.refresh == Refresh::Nothing {
-        announce::unread(context, findings);
+        announce::unread(context, results);
     }
 
-    let (outputs, held_outputs) = outputs::find(context, findings, options).await?;
-    let postponed = postponed::find(context, findings, options, held_outputs).await?;
+    let (outputs, held_outputs) = outputs::find(context, results, options).await?;
+    let postponed = postponed::find(context, results, options, held_outputs).await?;
 
-    let scoped_reads = summary::scoped_reads(graph, findings, options);
-    let (mut entries, blast_radius) = take_entries(graph, findings);
-    sensitive::mark(context, &findings.records, &mut entries.changes).await?;
+    let scoped_reads = summary::scoped_reads(graph, results, options);
+    let (mut entries, blast_radius) = take_entries(graph, results);
+    sensitive::mark(context, &results.records, &mut entries.changes).await?;
 
     let unwritten = &context.nodes.unwritten;
     if unwritten.carries() {
-        refreshes::mark(unwritten, findings, &mut entries);
+        refreshes::mark(unwritten, results, &mut entries);
     }
     let carried = unwritten.take_carried();
-    let expected = expected::list(graph, findings, options, &entries, &carried);
+    let expected = expected::list(graph, results, options, &entries, &carried);
 
     // These plans are never applied, so neither reservations nor provisioners concern them.
     let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
     let mut command_warnings = Vec::new();
     if options.goal != RunGoal::Drift && !is_planned_test {
-        refuse_reserved(context, findings, &entries.changes)?;
-        command_warnings = commands::add(context, &findings.records, &mut entries).await?;
+        refuse_reserved(context, results, &entries.changes)?;
+        command_warnings = commands::add(context, &results.records, &mut entries).await?;
     }
 
-    let rename_warnings = renamed::note(graph, findings, &mut entries);
+    let rename_warnings = renamed::note(graph, results, &mut entries);
     let (changes, planned_states) = entries.into_parts();
 
     let mut warnings = postponed.open.clone();
@@ -108,11 +108,11 @@ pub(super) async fn gather(
         {
             None
         }
-        None => announce::partial(graph, findings),
+        None => announce::partial(graph, results),
     });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
     if options.goal == RunGoal::Drift {
-        warnings.extend(under_other_config(graph, findings));
+        warnings.extend(under_other_config(graph, results));
     } else {
         warnings.extend(rename_warnings);
     }
@@ -123,8 +123,8 @@ pub(super) async fn gather(
         graph,
         &postponed.awaiting_provider,
     ));
-    warnings.extend(announce::warnings(findings));
-    warnings.extend(minimal_refresh::unseen_providers(graph, findings, &changes));
+    warnings.extend(announce::warnings(results));
+    warnings.extend(minimal_refresh::unseen_providers(graph, results, &changes));
     if graph.conventions.explains_wide_refresh
         && options.refresh == Refresh::Age
         && options.goal == RunGoal::Match
@@ -132,7 +132,7 @@ pub(super) async fn gather(
     {
         warnings.extend(minimal_refresh::wide_refresh(
             graph,
-            findings,
+            results,
             options.apply_follows,
         ));
     }
@@ -160,7 +160,7 @@ impl PlannedWork {
     pub(super) fn into_plan(
         self,
         context: &RunContext,
-        findings: &PlanResults,
+        results: &PlanResults,
         options: &Options,
         deciding_values: BTreeMap<Address, DecidingValue>,
         seen: ObservedJobs,
@@ -168,23 +168,23 @@ impl PlannedWork {
     ) -> Plan {
         let graph = &*context.graph;
         let applies_in_parts = context
-            .rank()
-            .is_some_and(|rank| rank.applies_in_parts(options.lock_timeout));
-        let needs = (options.save || applies_in_parts).then(|| needs::find(graph, findings, &self));
+            .job_order()
+            .is_some_and(|job_order| job_order.applies_in_parts(options.lock_timeout));
+        let needs = (options.save || applies_in_parts).then(|| needs::find(graph, results, &self));
 
         let awaiting = &self.postponed.awaiting_provider;
         let left_alone = options
             .lists_all()
-            .then(|| left_alone(graph, findings, &self.expected.expects, awaiting));
-        let stopped = findings
+            .then(|| left_alone(graph, results, &self.expected.expects, awaiting));
+        let stopped = results
             .locks
             .iter()
             .filter_map(|lock| context.locker.stopped_apply_of(lock).cloned());
 
         Plan {
-            header: header(context, findings, options),
-            providers: providers(context, findings, &self.changes),
-            summary: summary::count(context, findings, &self, in_flight, options),
+            header: header(context, results, options),
+            providers: providers(context, results, &self.changes),
+            summary: summary::count(context, results, &self, in_flight, options),
             changes: self.changes,
             drift: self.drift,
             left_alone: left_alone.unwrap_or_default(),
@@ -214,10 +214,10 @@ impl PlannedWork {
 /// none.
 async fn clear_left_locks(
     context: &RunContext,
-    findings: &mut PlanResults,
+    results: &mut PlanResults,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
-    let mut finished = announce::stopped_creates(context, findings).await;
+    let mut finished = announce::stopped_creates(context, results).await;
     finished.retain(|lock| context.nodes.unwritten.may_clear_lock(&lock.addr));
 
     for lock in finished {
@@ -267,42 +267,41 @@ impl Entries {
     }
 }
 
-/// Takes the entries out of the findings, declared nodes first. Also returns their blast radius.
-fn take_entries(graph: &ResourceGraph, findings: &mut PlanResults) -> (Entries, usize) {
+/// Takes the entries out of the results, declared nodes first. Also returns their blast radius.
+fn take_entries(graph: &ResourceGraph, results: &mut PlanResults) -> (Entries, usize) {
     let mut all = Entries::default();
-    let count = findings.entries.indexes().count() + findings.gone.len();
+    let count = results.entries.indexes().count() + results.gone.len();
     if count == 0 {
         return (all, 0);
     }
     all.reserve(count);
 
-    for (index, entry) in findings.entries.take() {
-        let (change, state) = declared_change(graph, findings, index, *entry);
+    for (index, entry) in results.entries.take() {
+        let (change, state) = declared_change(graph, results, index, *entry);
         all.push(Some(index), change, state);
     }
 
-    let gone = std::mem::take(&mut findings.gone);
-    let edges = RecordedEdges::new(graph, findings);
+    let gone = std::mem::take(&mut results.gone);
+    let edges = RecordedEdges::new(graph, results);
     for (address, entry) in gone {
         let index = graph.index(&address);
-        let (change, state) =
-            change::removed_change(graph, findings, &edges, index, address, entry);
+        let (change, state) = change::removed_change(graph, results, &edges, index, address, entry);
         all.push(index, change, state);
     }
 
     let changed = all.indexed().filter(|(_, change)| change.is_change());
     let blast_radius = edges.blast_radius(changed.map(|(index, change)| (index, &change.address)));
     change::explain_removals(graph, &mut all.changes);
-    recorded::note_indirect_users(&findings.records, &mut all.changes);
+    recorded::note_indirect_users(&results.records, &mut all.changes);
     (all, blast_radius)
 }
 
-fn header(context: &RunContext, findings: &PlanResults, options: &Options) -> PlanHeader {
+fn header(context: &RunContext, results: &PlanResults, options: &Options) -> PlanHeader {
     let holder = context.locker.holder();
     let lineage = context.locker.state().lineage().unwrap_or_default();
 
     PlanHeader {
-        created: findings.now.to_string(),
+        created: results.now.to_string(),
         command: holder.command.clone(),
         user: Some(holder.user.clone()),
         host: Some(holder.host.name().to_owned()),
@@ -324,18 +323,14 @@ fn header(context: &RunContext, findings: &PlanResults, options: &Options) -> Pl
 }
 
 /// Returns the instances that were started or that a change needs, declared or not.
-fn providers(
-    context: &RunContext,
-    findings: &PlanResults,
-    changes: &[Change],
-) -> Vec<PlanProvider> {
+fn providers(context: &RunContext, results: &PlanResults, changes: &[Change]) -> Vec<PlanProvider> {
     let graph = &context.graph;
     let mut sources = BTreeMap::new();
 
     // The instance of a deleted record may no longer be declared, so the record has to name its
     // source.
     for change in changes.iter().filter(|it| it.action == Action::Delete) {
-        if let Some(record) = findings.records.get(&change.address) {
+        if let Some(record) = results.records.get(&change.address) {
             sources.insert(&*record.origin.provider_key, &*record.origin.provider);
         }
     }
@@ -363,10 +358,10 @@ fn providers(
 /// Fails if the plan changes a node that another actor has reserved.
 fn refuse_reserved(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
     changes: &[Change],
 ) -> Result<(), RunError> {
-    if findings.locks.is_empty() {
+    if results.locks.is_empty() {
         return Ok(());
     }
 
@@ -376,7 +371,7 @@ fn refuse_reserved(
         .flat_map(|it| it.moved_from().into_iter().chain([&it.address]))
         .collect();
 
-    for lock in &findings.locks {
+    for lock in &results.locks {
         if changed.contains(&lock.addr) && context.locker.is_reserved_by_other(lock) {
             let refusal = LockError::Held {
                 lock: Box::new(lock.value.clone()),
@@ -395,7 +390,7 @@ fn refuse_reserved(
 /// Lists the nodes without a change, each with its reasons, for `pravo why`.
 fn left_alone(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     changed: &BTreeMap<Address, Revision>,
     awaiting_provider: &[Address],
 ) -> Vec<LeftAlone> {
@@ -406,15 +401,15 @@ fn left_alone(
             continue;
         }
 
-        let reasons = match findings.same.get(&index) {
+        let reasons = match results.same.get(&index) {
             _ if awaiting_provider.binary_search(address).is_ok() => {
                 let key = &node.decl.resource_type.provider_key;
                 vec![Reason::ProviderWaits(key.to_string())]
             }
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
-            _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
-            _ if findings.held.contains(address) => vec![Reason::Held],
-            _ => skipped_reasons(graph, findings, index),
+            _ if results.left_out.contains(address) => vec![Reason::LeftOut],
+            _ if results.held.contains(address) => vec![Reason::Held],
+            _ => skipped_reasons(graph, results, index),
         };
         left.push(LeftAlone {
             address: address.clone(),
@@ -425,8 +420,8 @@ fn left_alone(
         });
     }
 
-    let undeclared = findings.records.undeclared();
-    let held = undeclared.filter(|record| findings.held.contains(&record.addr));
+    let undeclared = results.records.undeclared();
+    let held = undeclared.filter(|record| results.held.contains(&record.addr));
     left.extend(held.map(|record| LeftAlone {
         address: record.addr.clone(),
         mode: record.mode,
@@ -438,10 +433,10 @@ fn left_alone(
 }
 
 /// Says of a skipped node why its record was read, or why not.
-fn skipped_reasons(graph: &ResourceGraph, findings: &PlanResults, index: usize) -> Vec<Reason> {
+fn skipped_reasons(graph: &ResourceGraph, results: &PlanResults, index: usize) -> Vec<Reason> {
     let age = &graph.nodes[index].age;
     let address = graph.graph.address(index);
-    match (findings.reads.get(address), findings.records.get(address)) {
+    match (results.reads.get(address), results.records.get(address)) {
         (Some((ReadCause::Older, found)), _) => {
             vec![Reason::Refreshed(found.is_drift()), Reason::Skipped]
         }
@@ -450,7 +445,7 @@ fn skipped_reasons(graph: &ResourceGraph, findings: &PlanResults, index: usize) 
             vec![Reason::Skipped, Reason::SameArguments]
         }
         (None, Some(record)) => {
-            vec![Reason::Skipped, reach::not_read(record, age, findings.now)]
+            vec![Reason::Skipped, reach::not_read(record, age, results.now)]
         }
         (None, None) => vec![Reason::Skipped],
     }

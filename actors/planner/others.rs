@@ -40,7 +40,7 @@ pub(super) fn keep_selected(
 }
 
 /// Returns the changes that a plan makes only because of `-replace`, if there are any.
-pub(super) fn renewal(
+pub(super) fn forced_changes(
     graph: &ResourceGraph,
     fingerprint: &str,
     changes: &[Change],
@@ -85,17 +85,18 @@ fn is_edited(change: &Change) -> bool {
 }
 
 /// Returns true if a plan changes more than `-replace` asks for, and so may undo another commit.
-pub(super) fn has_edits(plan: &Plan, renewal: Option<&ForcedChanges>) -> bool {
-    match renewal {
-        Some(renewal) => !plan.policies.is_empty() || exceeds(&plan.changes, renewal),
+pub(super) fn has_edits(plan: &Plan, forced_changes: Option<&ForcedChanges>) -> bool {
+    match forced_changes {
+        Some(forced_changes) => !plan.policies.is_empty() || exceeds(&plan.changes, forced_changes),
         None => plan.has_changes(),
     }
 }
 
 /// Returns true if a renewal does not explain all changes.
-pub(super) fn exceeds(changes: &[Change], renewal: &ForcedChanges) -> bool {
+pub(super) fn exceeds(changes: &[Change], forced_changes: &ForcedChanges) -> bool {
     changes.iter().any(|change| {
-        change.needs_consent() && !renewal.covers(&change.address, &renewal.fingerprint)
+        change.needs_consent()
+            && !forced_changes.covers(&change.address, &forced_changes.fingerprint)
     })
 }
 
@@ -188,8 +189,8 @@ pub(super) async fn wait_for_any(
     let started = Instant::now();
     let mut pause = FIRST_PAUSE;
     while locker.still_running(applies).await?.len() == applies.len() {
-        if let Some(rank) = context.rank().filter(|it| it.has_number()) {
-            rank.refuse_if_superseded(&locker.state().newest().await?)?;
+        if let Some(job_order) = context.job_order().filter(|it| it.has_number()) {
+            job_order.refuse_if_superseded(&locker.state().newest().await?)?;
         }
         if context.cancellation.is_interrupted() {
             return Err(RunError::failed(

@@ -6,7 +6,7 @@
 //! A plan changes no object, and `writes.rs` says what it may write to the state. A node that fails
 //! does not end the plan, so that all errors are reported together, and always in the same order.
 //!
-//! Read next: `plan_run/propagate.rs` visits the nodes, and `gather.rs` turns the findings into a
+//! Read next: `plan_run/propagate.rs` visits the nodes, and `gather.rs` turns the results into a
 //! plan.
 
 mod active;
@@ -34,9 +34,9 @@ mod unused;
 pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
 
-use super::findings::PlanResults;
 use super::gather::PlannedWork;
 use super::removed::{Removal, RemovalDecision};
+use super::results::PlanResults;
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
@@ -108,7 +108,7 @@ struct PlanRun<'a> {
     /// True if the mark was read before the locks, and those before the records.
     is_read_in_order: bool,
     /// The records, and all that the nodes have reported so far.
-    findings: PlanResults,
+    results: PlanResults,
 }
 
 impl<'a> PlanRun<'a> {
@@ -132,13 +132,13 @@ impl<'a> PlanRun<'a> {
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
 
-        let is_whole = self.findings.left_out.is_empty() && self.options.branch.is_none();
+        let is_whole = self.results.left_out.is_empty() && self.options.branch.is_none();
         if !destroy && !drift {
             self.leave_renewals().await?;
         }
         self.plan_removals().await?;
 
-        let covers_all_nodes = !destroy && self.findings.left_out.is_empty();
+        let covers_all_nodes = !destroy && self.results.left_out.is_empty();
         let conventions = self.context.graph.conventions;
         if covers_all_nodes && refresh == Refresh::All && conventions.starts_unused_providers {
             self.start_all_providers().await?;
@@ -156,7 +156,7 @@ impl<'a> PlanRun<'a> {
         self.finish_plan(warnings, is_whole, covers_all_nodes).await
     }
 
-    /// Turns the findings into a plan, and checks it as a whole.
+    /// Turns the results into a plan, and checks it as a whole.
     async fn finish_plan(
         &mut self,
         warnings: Vec<String>,
@@ -177,7 +177,7 @@ impl<'a> PlanRun<'a> {
         let (seen, of_commits) = self.compare_with_commits(&work, &running, is_whole);
         let mut plan = work.into_plan(
             self.context,
-            &self.findings,
+            &self.results,
             &self.options,
             deciding_values,
             seen,
@@ -207,7 +207,7 @@ impl<'a> PlanRun<'a> {
             .ask(Load(self.evaluator_input()))
             .await?;
 
-        let records = self.findings.records.indexed().map(|(_, record)| record);
+        let records = self.results.records.indexed().map(|(_, record)| record);
         let provider_keys = records
             .filter(|record| record.mode == Mode::Managed)
             .map(|record| record.origin.provider_key.to_string())
@@ -216,16 +216,16 @@ impl<'a> PlanRun<'a> {
         Ok(())
     }
 
-    /// Takes the work out of the findings, and adds the warnings with their secrets masked.
+    /// Takes the work out of the results, and adds the warnings with their secrets masked.
     async fn gather_work(
         &mut self,
         drift: Vec<Change>,
         warnings: Vec<String>,
     ) -> Result<PlannedWork, RunError> {
-        let findings = &mut self.findings;
+        let results = &mut self.results;
         let mut work = gather::gather(
             self.context,
-            findings,
+            results,
             &self.options,
             &self.transaction,
             drift,
@@ -247,12 +247,12 @@ impl<'a> PlanRun<'a> {
         kind: TransactionKind,
         mut options: Options,
     ) -> Result<Self, RunError> {
-        let reading = StateParts::for_plan(&options, context.locker.holder());
+        let state_parts = StateParts::for_plan(&options, context.locker.holder());
         let LoadedState {
             records,
             rest,
             took,
-        } = context.records(reading).await?;
+        } = context.records(state_parts).await?;
         let rest = match rest {
             Some(rest) => rest,
             None => LocksAndOutputs::read(&context.locker).await?,
@@ -289,7 +289,7 @@ impl<'a> PlanRun<'a> {
             running: rest.running,
             newest: rest.newest,
             is_read_in_order: rest.is_in_order,
-            findings: PlanResults::new(
+            results: PlanResults::new(
                 context.nodes.clock.now(),
                 RecordIndex::new(&context.graph, records),
                 rest.locks,
@@ -319,7 +319,7 @@ impl<'a> PlanRun<'a> {
 
         // If planning failed, the warnings are added to the error so that the user still sees them.
         let mut plan = planned.map_err(|mut error| {
-            let warnings = self.findings.warnings.values().flatten();
+            let warnings = self.results.warnings.values().flatten();
             error.diagnostics.extend(warnings.map(Diagnostic::warning));
             error
         })?;
@@ -362,7 +362,7 @@ impl<'a> PlanRun<'a> {
     /// Returns the locks that stopped applies left, by the addresses that their records have now.
     fn left_locks(&self) -> HashMap<Address, Lock> {
         let moved = self.context.nodes.unwritten.new_addresses();
-        self.findings
+        self.results
             .locks
             .iter()
             .filter(|lock| self.context.locker.stopped_apply_of(lock).is_some())
@@ -377,17 +377,17 @@ impl<'a> PlanRun<'a> {
 
     /// Returns what the evaluator has to know to compare nodes with their records.
     fn evaluator_input(&self) -> PlanInput {
-        let reads = &self.findings.reads;
+        let reads = &self.results.reads;
         let drifted = reads.iter().filter(|(_, (_, found))| found.is_drift());
 
         PlanInput {
-            records: self.findings.records.clone(),
+            records: self.results.records.clone(),
             left_locks: Arc::new(self.left_locks()),
             read: Arc::new(reads.keys().cloned().collect()),
             drifted: Arc::new(drifted.map(|(address, _)| address.clone()).collect()),
             answers: Arc::new(self.answers.clone()),
             refresh: self.options.refresh,
-            now: self.findings.now,
+            now: self.results.now,
             requests: Arc::new(self.requests.clone()),
             full: self.options.full,
             apply_follows: self.options.apply_follows,
@@ -401,11 +401,11 @@ impl<'a> PlanRun<'a> {
         let address = &self.context.graph.nodes[index].decl.address;
         NodeInput {
             index,
-            record: self.findings.records.shared(index),
-            earlier: self.findings.reads.get(address).cloned(),
+            record: self.results.records.shared(index),
+            earlier: self.results.reads.get(address).cloned(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
-            now: self.findings.now,
+            now: self.results.now,
         }
     }
 
@@ -473,15 +473,15 @@ impl<'a> PlanRun<'a> {
 
     /// Plans the destruction of undeclared records, or of everything in a destroy.
     async fn plan_removals(&mut self) -> Result<(), RunError> {
-        let records = self.findings.records.clone();
+        let records = self.results.records.clone();
         let mut addresses: Vec<Address> = if self.options.destroys() {
             records.sorted().map(|stored| stored.addr.clone()).collect()
         } else {
-            self.findings.undeclared()
+            self.results.undeclared()
         };
 
         // With `-target`, a resource that somebody has removed elsewhere in the text has to stay.
-        addresses.retain(|address| !self.findings.left_out.contains(address));
+        addresses.retain(|address| !self.results.left_out.contains(address));
 
         let left_locks = self.left_locks();
         let gate = self.gate(addresses.iter().cloned().collect());
@@ -495,12 +495,12 @@ impl<'a> PlanRun<'a> {
                 transaction: self.transaction.clone(),
                 txn: self.txn.clone(),
                 refresh: self.options.refresh,
-                now: self.findings.now,
+                now: self.results.now,
             };
 
             match removed::plan(self.context, &gate, removal).await {
                 RemovalDecision::Entry(entry) => self
-                    .findings
+                    .results
                     .removed(&record.addr, PlannedNode::Entry(entry)),
                 // The record goes, and its object stays.
                 RemovalDecision::Left(entry, why) => {
@@ -508,7 +508,7 @@ impl<'a> PlanRun<'a> {
                     if let Err(error) = self.pass_on_protection(&gate, record, &why) {
                         self.errors.push((LAST, error));
                     }
-                    self.findings
+                    self.results
                         .removed(&record.addr, PlannedNode::Entry(entry));
                 }
                 // The provider has to be asked, which a node does.
@@ -544,8 +544,8 @@ impl<'a> PlanRun<'a> {
     ) -> Result<(), RunError> {
         while !until(&self.active) {
             let (_, report) = self.active.next_report().await?;
-            if let Some((address, planned)) = self.take_answer(LAST, report.finding) {
-                self.findings.removed(&address, planned);
+            if let Some((address, planned)) = self.take_answer(LAST, report.visit_outcome) {
+                self.results.removed(&address, planned);
             }
         }
         Ok(())
@@ -555,13 +555,13 @@ impl<'a> PlanRun<'a> {
     fn take_answer(
         &mut self,
         rank: usize,
-        finding: VisitOutcome,
+        visit_outcome: VisitOutcome,
     ) -> Option<(Address, PlannedNode)> {
-        let error = match finding {
+        let error = match visit_outcome {
             VisitOutcome::Decided(_) => return None,
             VisitOutcome::Failed(error) => error,
             VisitOutcome::Asked(report) => {
-                self.findings.note_read(&report);
+                self.results.note_read(&report);
                 match report.result {
                     Ok(planned) => return Some((report.address, planned)),
                     Err(error) if report.is_lost => {

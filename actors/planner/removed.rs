@@ -1,7 +1,7 @@
 //! Plans the records that are no longer declared.
 
-use super::findings::bare;
 use super::gate::DestroyGate;
+use super::results::bare;
 use crate::evaluator::state::ProviderNow;
 use crate::graph::TypedSchema;
 use crate::node::instance::instance_of;
@@ -132,7 +132,7 @@ fn work(
     let age = declared
         .map_or(&context.graph.default_age, |node| &node.age)
         .clone();
-    let look = RefreshInputs {
+    let refresh_inputs = RefreshInputs {
         refresh,
         age: &age,
         own_age: declared.is_some_and(|node| node.own_age),
@@ -140,7 +140,7 @@ fn work(
         lock,
         provider_config: Some(&provider.summary),
     };
-    let read = read_cause(stored, &look, now);
+    let read = read_cause(stored, &refresh_inputs, now);
     PlanWork {
         address: stored.addr.clone(),
         index: None,
@@ -155,7 +155,7 @@ fn work(
             .nodes
             .providers
             .of_instance(&provider, &stored.origin.provider),
-        aim: PlanGoal::Delete {
+        goal: PlanGoal::Delete {
             read,
             causes,
             provider,

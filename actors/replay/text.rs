@@ -92,11 +92,11 @@ impl SkippedText {
         record: Option<&Record>,
     ) -> ReplayedRecord {
         let mut next = self.apply_to(trace);
-        if next.differs_from(trace) || next.course != trace.course {
+        if next.differs_from(trace) || next.outcome != trace.outcome {
             next.commit = commit.clone();
         }
         let is_absent =
-            next.course != ReplayOutcome::Recorded && !self.resources.contains_key(&next.address);
+            next.outcome != ReplayOutcome::Recorded && !self.resources.contains_key(&next.address);
         if is_absent || next.has_ended() || self.has_run {
             return next;
         }
@@ -107,9 +107,9 @@ impl SkippedText {
             Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
             Some(config) => {
                 let arguments = config.arguments.clone();
-                next.doubt(ReplayConflict::Edit { commit, arguments });
+                next.add_conflict(ReplayConflict::Edit { commit, arguments });
             }
-            None => next.doubt(ReplayConflict::Unknown { commit }),
+            None => next.add_conflict(ReplayConflict::Unknown { commit }),
         }
         next
     }
@@ -133,19 +133,19 @@ impl SkippedText {
             trace.address = node.address.clone();
             trace.type_name = node.resource_type.type_name.clone();
             trace.lifecycle = node.extras.lifecycle.over(trace.lifecycle);
-            if node.imports && trace.course == ReplayOutcome::Destroyed {
-                trace.course = ReplayOutcome::Supplanted;
+            if node.imports && trace.outcome == ReplayOutcome::Destroyed {
+                trace.outcome = ReplayOutcome::Supplanted;
             }
         } else if self.open.around(target.as_str()).next().is_some() {
             trace.address = target.clone();
         } else if self.former.iter().any(|it| it.may_be(&trace.address)) {
-            trace.course = ReplayOutcome::Undecided;
+            trace.outcome = ReplayOutcome::Undecided;
         } else {
             trace.lifecycle = fate.and_then(|it| it.lifecycle).unwrap_or(trace.lifecycle);
             if trace.lifecycle.forget {
-                trace.course = ReplayOutcome::Forgotten;
+                trace.outcome = ReplayOutcome::Forgotten;
             } else if !trace.lifecycle.prevent_destroy {
-                trace.course = ReplayOutcome::Destroyed;
+                trace.outcome = ReplayOutcome::Destroyed;
             }
         }
         trace

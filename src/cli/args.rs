@@ -186,21 +186,21 @@ pub(crate) enum ColorMode {
 
 impl Command {
     /// Returns the flags for the format of a plan, if the command prints one.
-    pub(crate) fn formatting(&self) -> Option<&FormatFlags> {
+    pub(crate) fn format_flags(&self) -> Option<&FormatFlags> {
         match self {
             Self::Plan(Plan {
-                stored: Some(StoredPlanCommand::Show { formatting, .. }),
+                stored: Some(StoredPlanCommand::Show { format_flags, .. }),
                 ..
             })
-            | Self::Plan(Plan { formatting, .. })
-            | Self::Show(Show { formatting, .. }) => Some(formatting),
+            | Self::Plan(Plan { format_flags, .. })
+            | Self::Show(Show { format_flags, .. }) => Some(format_flags),
             _ => None,
         }
     }
 
     /// Returns true if standard output must hold nothing but a document or a protocol.
     pub(crate) fn reserves_output(&self) -> bool {
-        matches!(self, Self::Mcp(_)) || self.formatting().is_some_and(|it| it.format.is_some())
+        matches!(self, Self::Mcp(_)) || self.format_flags().is_some_and(|it| it.format.is_some())
     }
 
     /// Returns true if the kind of the root may change while the command runs.

@@ -130,14 +130,14 @@ pub(crate) trait Reporter: Send + Sync {
 
 /// Returns the reporter that the flags of a command ask for.
 pub(crate) fn pick(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn Reporter> {
-    let formatting = command.formatting().copied().unwrap_or_default();
+    let format_flags = command.format_flags().copied().unwrap_or_default();
     match command {
         // Tools read OpenTofu's messages, so a test has them under either name.
         Command::Test(_) if global.json => return Arc::new(StreamReporter::new(ui)),
         Command::Test(_)
         | Command::Validate(crate::args::Validate {
             format: Some(_), ..
-        }) => return Arc::new(TextReporter::new(ui, formatting)),
+        }) => return Arc::new(TextReporter::new(ui, format_flags)),
         _ => {}
     }
     if global.prints_as_opentofu() {
@@ -145,14 +145,14 @@ pub(crate) fn pick(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn R
     }
 
     match command {
-        _ if !global.json => Arc::new(TextReporter::new(ui, formatting)),
+        _ if !global.json => Arc::new(TextReporter::new(ui, format_flags)),
         Command::Apply(_) | Command::Destroy(_) | Command::Refresh(_) => {
             Arc::new(JsonReporter::stream(ui))
         }
         Command::Validate(_) => Arc::new(JsonReporter::of_validation(ui)),
         _ => Arc::new(JsonReporter::document(
             ui,
-            formatting.redact,
+            format_flags.redact,
             global.is_terraform,
         )),
     }

@@ -73,7 +73,7 @@ pub enum TestEvent<'a> {
 struct Runner<'a> {
     context: Context,
     options: &'a TestOptions,
-    shelf: TestStateStore,
+    state_store: TestStateStore,
     coverage: Mutex<Coverage>,
 }
 
@@ -94,7 +94,7 @@ impl Project {
         context.storage.has_scratch_states = true;
 
         let runner = Runner {
-            shelf: TestStateStore::open(&guard, options.state.as_deref())?,
+            state_store: TestStateStore::open(&guard, options.state.as_deref())?,
             context,
             options,
             coverage: Mutex::default(),

@@ -128,7 +128,9 @@ impl Installer<'_> {
                 let versions: Vec<Version> = packages.map(|(version, _)| version).collect();
                 (!versions.is_empty()).then_some(versions)
             }
-            PluginSource::Mirror(address) => Mirror::new(self.web()?, address)?.versions(source)?,
+            PluginSource::Mirror(address) => {
+                Mirror::new(self.http_client()?, address)?.versions(source)?
+            }
             PluginSource::Registry => self.registry(source)?.versions(source)?,
             PluginSource::Unsupported(_) => {
                 return Err(SourceError::Unasked("is not supported".into()));
@@ -157,7 +159,7 @@ impl Installer<'_> {
                 })
             }
             PluginSource::Mirror(address) => {
-                let mirror = Mirror::new(self.web()?, address)?;
+                let mirror = Mirror::new(self.http_client()?, address)?;
                 mirror
                     .package(source, version, &self.platform)?
                     .map(PackageLocation::Server)
@@ -175,18 +177,21 @@ impl Installer<'_> {
     }
 
     fn registry(&self, source: &Source) -> Result<Registry<'_>, SourceError> {
-        let web = self.web()?;
+        let http_client = self.http_client()?;
         let known = self.services.borrow().get(&source.host).cloned();
         let base = match known {
             Some(base) => base,
-            None => {
-                registry::discover(web, &source.host, registry::SERVICE, &self.config.services)?
-            }
+            None => registry::discover(
+                http_client,
+                &source.host,
+                registry::SERVICE,
+                &self.config.services,
+            )?,
         };
         let mut services = self.services.borrow_mut();
         services.insert(source.host.clone(), base.clone());
         Ok(Registry::new(
-            web,
+            http_client,
             &source.host,
             base,
             self.enforced(),

@@ -1,6 +1,6 @@
 //! The errors of an installation.
 
-use crate::web::RequestError;
+use crate::http_client::RequestError;
 use pravo_provider::{FindError, Source, Version};
 use std::fmt;
 use std::path::Path;

@@ -2,8 +2,8 @@
 
 use crate::choose::PackageLocation;
 use crate::error::InstallError;
+use crate::http_client::shown;
 use crate::installer::Installer;
-use crate::web::shown;
 use crate::{Event, RemoteArchive, archive};
 use pravo_provider::package::KnownChecksum;
 use pravo_provider::{Source, Version};
@@ -134,7 +134,7 @@ impl Installer<'_> {
         offer: &RemoteArchive,
     ) -> Result<Archive, InstallError> {
         let plugin_dir = self.plugin_dir()?;
-        let web = self.web().map_err(InstallError::unavailable)?;
+        let http_client = self.http_client().map_err(InstallError::unavailable)?;
         let read = |file: &mut File| {
             let mut progress = |done, total| {
                 self.emit(Event::Download {
@@ -144,7 +144,7 @@ impl Installer<'_> {
                     total,
                 });
             };
-            web.download(&offer.address, offer.login, file, &mut progress)
+            http_client.download(&offer.address, offer.credential_scope, file, &mut progress)
         };
         let Some(wanted) = offer.wanted.iter().find(|sum| sum.starts_with("zh:")) else {
             let mut file = plugin_dir.scratch()?;

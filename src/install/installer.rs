@@ -2,11 +2,11 @@
 
 use crate::choose::SearchResults;
 use crate::error::SourceError;
+use crate::http_client::HttpClient;
 use crate::modules::Buckets;
 use crate::plugin_dir::PluginDir;
 use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, SignaturePolicy};
 use crate::tokens::Tokens;
-use crate::web::HttpClient;
 use crate::{Event, InstallError};
 use pravo_model::proxy::ProxyRules;
 use pravo_provider::find::config::{self, Config};
@@ -124,7 +124,7 @@ pub struct Installer<'a> {
     done: BTreeMap<Source, PluginOrigin>,
     /// The checksum that was computed last, for the provider that is being installed.
     pub(crate) last_checksum: RefCell<Option<KnownChecksum>>,
-    web: OnceCell<HttpClient<'a>>,
+    http_client: OnceCell<HttpClient<'a>>,
     plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
     pub(crate) services: RefCell<BTreeMap<String, Url>>,
@@ -159,7 +159,7 @@ impl<'a> Installer<'a> {
             platform: pravo_provider::package::platform(),
             done: BTreeMap::new(),
             last_checksum: RefCell::default(),
-            web: OnceCell::new(),
+            http_client: OnceCell::new(),
             plugin_dir: OnceCell::new(),
             services: RefCell::default(),
             listener,
@@ -519,18 +519,18 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the connection to servers, made when the first is asked.
-    pub(crate) fn web(&self) -> Result<&HttpClient<'a>, SourceError> {
+    pub(crate) fn http_client(&self) -> Result<&HttpClient<'a>, SourceError> {
         if self.options.offline {
             let reason = "no server is asked, since PRAVO_OFFLINE is set";
             return Err(SourceError::Unasked(reason.into()));
         }
-        if let Some(web) = self.web.get() {
-            return Ok(web);
+        if let Some(http_client) = self.http_client.get() {
+            return Ok(http_client);
         }
         let tokens = self.options.tokens(&self.config);
-        let web = HttpClient::new(tokens, &self.options, self.listener);
-        let web = web.map_err(SourceError::Unasked)?;
-        Ok(self.web.get_or_init(|| web))
+        let http_client = HttpClient::new(tokens, &self.options, self.listener);
+        let http_client = http_client.map_err(SourceError::Unasked)?;
+        Ok(self.http_client.get_or_init(|| http_client))
     }
 
     /// Returns the directory of installed plugins, opened when the first is installed.

@@ -4,7 +4,7 @@
 //! - `registry`, `mirror` and `directory` list the available versions.
 //! - [`modules`] installs Terraform modules, and the dependencies of a CUE module.
 //! - [`states`] reads and writes the state file on a server, with the same credentials.
-//! - `web` and `tokens` make the requests.
+//! - `http_client` and `tokens` make the requests.
 //! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 
 mod archive;
@@ -12,6 +12,7 @@ mod choose;
 mod directory;
 mod error;
 mod fetch;
+mod http_client;
 mod installer;
 mod mirror;
 pub mod modules;
@@ -21,12 +22,11 @@ mod registry;
 mod signature;
 pub mod states;
 mod tokens;
-mod web;
 
 pub use error::InstallError;
+pub use http_client::RequestError;
 pub use installer::{Installer, Options, PluginOrigin};
 pub use pravo_provider::find::config::PluginSource;
-pub use web::RequestError;
 
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
@@ -74,7 +74,7 @@ pub(crate) struct RemoteArchive {
     /// Its URL.
     pub(crate) address: Url,
     /// The login that may be sent for it.
-    pub(crate) login: tokens::CredentialScope<'static>,
+    pub(crate) credential_scope: tokens::CredentialScope<'static>,
     /// Its size in bytes, if the server states it.
     pub(crate) size: Option<u64>,
     /// Checksums of which the package must have one; there may be none.

@@ -1,9 +1,9 @@
 //! The protocol of network mirrors: two documents of JSON beside the archives.
 
 use crate::RemoteArchive;
+use crate::http_client::{HttpClient, RequestError, is_safe, shown};
 use crate::registry::address_in;
 use crate::tokens::CredentialScope;
-use crate::web::{HttpClient, RequestError, is_safe, shown};
 use pravo_provider::{Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,17 +28,20 @@ struct Archive {
 
 /// A network mirror.
 pub(crate) struct Mirror<'a> {
-    web: &'a HttpClient<'a>,
+    http_client: &'a HttpClient<'a>,
     base: Url,
 }
 
 impl<'a> Mirror<'a> {
     /// The mirror at an address of the CLI configuration.
-    pub(crate) fn new(web: &'a HttpClient<'a>, address: &str) -> Result<Self, RequestError> {
+    pub(crate) fn new(
+        http_client: &'a HttpClient<'a>,
+        address: &str,
+    ) -> Result<Self, RequestError> {
         let base = Url::parse(&format!("{}/", address.trim_end_matches('/')));
         let base = base.map_err(|_| RequestError::text(address, "is not an address"))?;
         if is_safe(&base) {
-            Ok(Self { web, base })
+            Ok(Self { http_client, base })
         } else {
             Err(RequestError::new(
                 &base,
@@ -50,7 +53,7 @@ impl<'a> Mirror<'a> {
     /// Returns the versions of a provider; `None` if the mirror does not have it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, RequestError> {
         let url = address_in(&self.base, &format!("{source}/index.json"))?;
-        match self.web.json::<Index>(&url, CredentialScope::Token) {
+        match self.http_client.json::<Index>(&url, CredentialScope::Token) {
             Err(fault) if fault.is_absent() => Ok(None),
             other => {
                 let versions = other?.1.versions.into_keys();
@@ -67,11 +70,11 @@ impl<'a> Mirror<'a> {
         platform: &str,
     ) -> Result<Option<RemoteArchive>, RequestError> {
         let url = address_in(&self.base, &format!("{source}/{version}.json"))?;
-        let (from, mut answer): (Url, Archives) = match self.web.json(&url, CredentialScope::Token)
-        {
-            Err(fault) if fault.is_absent() => return Ok(None),
-            other => other?,
-        };
+        let (from, mut answer): (Url, Archives) =
+            match self.http_client.json(&url, CredentialScope::Token) {
+                Err(fault) if fault.is_absent() => return Ok(None),
+                other => other?,
+            };
         let Some(archive) = answer.archives.remove(platform) else {
             return Ok(None);
         };
@@ -82,7 +85,7 @@ impl<'a> Mirror<'a> {
         }
         Ok(Some(RemoteArchive {
             address,
-            login: CredentialScope::Token,
+            credential_scope: CredentialScope::Token,
             size: None,
             wanted: archive.hashes.into_iter().collect(),
             known: BTreeSet::new(),

@@ -1,9 +1,9 @@
 //! The protocol of registries: where the service is, which versions there are, where the package
 //! lies and which signed checksums it has.
 
+use crate::http_client::{HttpClient, RequestError, is_safe, shown};
 use crate::signature;
 use crate::tokens::CredentialScope;
-use crate::web::{HttpClient, RequestError, is_safe, shown};
 use crate::{Event, RemoteArchive};
 use pravo_provider::{Constraint, Source, Version};
 use serde::Deserialize;
@@ -88,7 +88,7 @@ struct Key {
 
 /// Asks a host where its service is, unless the CLI configuration says so.
 pub(crate) fn discover(
-    web: &HttpClient<'_>,
+    http_client: &HttpClient<'_>,
     host: &str,
     service: &str,
     services: &[(String, String, String)],
@@ -104,7 +104,8 @@ pub(crate) fn discover(
             RequestError::new(&start, problem)
         });
     }
-    let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start, CredentialScope::Token);
+    let answer =
+        http_client.json::<BTreeMap<String, serde_json::Value>>(&start, CredentialScope::Token);
     let (from, services) = answer.map_err(|fault| {
         if fault.is_absent() {
             fault.but(format!("is not there: {host} is not a registry"))
@@ -135,7 +136,7 @@ pub(crate) fn discover(
 
 /// The registry of one host.
 pub(crate) struct Registry<'a> {
-    web: &'a HttpClient<'a>,
+    http_client: &'a HttpClient<'a>,
     /// The host in the sources of its providers.
     host: String,
     /// The base URL of the service, which ends in a slash.
@@ -147,7 +148,7 @@ pub(crate) struct Registry<'a> {
 impl<'a> Registry<'a> {
     /// The registry whose service is at this address.
     pub(crate) fn new(
-        web: &'a HttpClient<'a>,
+        http_client: &'a HttpClient<'a>,
         host: &str,
         mut base: Url,
         enforced: SignaturePolicy,
@@ -158,7 +159,7 @@ impl<'a> Registry<'a> {
             base.set_path(&format!("{}/", base.path()));
         }
         Self {
-            web,
+            http_client,
             host: host.to_owned(),
             base,
             enforced,
@@ -166,7 +167,7 @@ impl<'a> Registry<'a> {
         }
     }
 
-    fn login(&self) -> CredentialScope<'_> {
+    fn credential_scope(&self) -> CredentialScope<'_> {
         CredentialScope::Registry {
             host: &self.host,
             service: &self.base,
@@ -182,12 +183,12 @@ impl<'a> Registry<'a> {
     /// it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, RequestError> {
         let url = self.address(source, "versions")?;
-        let answer: Versions = match self.web.json(&url, self.login()) {
+        let answer: Versions = match self.http_client.json(&url, self.credential_scope()) {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?.1,
         };
         for warning in answer.warnings.into_iter().flatten() {
-            self.web
+            self.http_client
                 .emit(Event::Warning(&format!("{}: {warning}", source)));
         }
         let entries = answer.versions.into_iter().flatten();
@@ -206,15 +207,16 @@ impl<'a> Registry<'a> {
     ) -> Result<Option<RemoteArchive>, RequestError> {
         let platform = self.platform.replace('_', "/");
         let url = self.address(source, &format!("{version}/download/{platform}"))?;
-        let (from, release): (Url, Release) = match self.web.json(&url, self.login()) {
-            Err(fault) if fault.is_absent() => return Ok(None),
-            other => other?,
-        };
+        let (from, release): (Url, Release) =
+            match self.http_client.json(&url, self.credential_scope()) {
+                Err(fault) if fault.is_absent() => return Ok(None),
+                other => other?,
+            };
         if !is_supported(release.protocols.as_deref()) {
             return Err(self.unsupported(source, &from, &release));
         }
         let sums_url = address_in(&from, &release.shasums_url)?;
-        let (_, sums) = self.web.bytes(&sums_url, CredentialScope::None)?;
+        let (_, sums) = self.http_client.bytes(&sums_url, CredentialScope::None)?;
         self.authenticate(source, &from, &release, &sums)?;
         let sums = checksums(&String::from_utf8_lossy(&sums));
         let wanted = format!("zh:{}", release.shasum.to_lowercase());
@@ -228,7 +230,7 @@ impl<'a> Registry<'a> {
         }
         let mut offer = RemoteArchive {
             address: address_in(&from, &release.download_url)?,
-            login: CredentialScope::None,
+            credential_scope: CredentialScope::None,
             size: None,
             wanted: BTreeSet::from([wanted]),
             known: sums.into_values().collect(),
@@ -264,7 +266,7 @@ impl<'a> Registry<'a> {
                     "{problem}, and {ENFORCE_SIGNATURES} is set"
                 )));
             }
-            self.web.emit(Event::Warning(&format!(
+            self.http_client.emit(Event::Warning(&format!(
                 "{source}: {problem}, so its signature is not checked, only its checksum; set \
                  {ENFORCE_SIGNATURES}=true to refuse such providers"
             )));
@@ -275,7 +277,7 @@ impl<'a> Registry<'a> {
             return Err(untrusted("the registry names a key but no signature"));
         }
         let (_, signature) = self
-            .web
+            .http_client
             .bytes(&address_in(from, named)?, CredentialScope::None)?;
         signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))?;
         if signature::is_expired(&keys, &signature, sums) {
@@ -285,7 +287,7 @@ impl<'a> Registry<'a> {
                     "{problem}, and {ENFORCE_EXPIRATION} is set"
                 )));
             }
-            self.web.emit(Event::Warning(&format!(
+            self.http_client.emit(Event::Warning(&format!(
                 "{source}: {problem}; set {ENFORCE_EXPIRATION}=true to refuse such providers"
             )));
         }
@@ -295,7 +297,10 @@ impl<'a> Registry<'a> {
     /// The error about a release that pravo can't talk to. It names the newest one that it can.
     fn unsupported(&self, source: &Source, from: &Url, release: &Release) -> RequestError {
         let listed = self.address(source, "versions");
-        let listed = listed.and_then(|url| self.web.json::<Versions>(&url, self.login()));
+        let listed = listed.and_then(|url| {
+            self.http_client
+                .json::<Versions>(&url, self.credential_scope())
+        });
         let entries = listed.ok().and_then(|(_, listed)| listed.versions);
         let newest = entries
             .iter()

@@ -10,8 +10,8 @@ pub use http::{HttpSettings, HttpState};
 pub use workspace::{Status, Workspace};
 
 use crate::Options;
+use crate::http_client::{HttpClient, HttpRequest, HttpResponse, RequestError, is_here, shown};
 use crate::tokens::Tokens;
-use crate::web::{HttpClient, HttpRequest, HttpResponse, RequestError, is_here, shown};
 use pravo_model::terraform::LockInfo;
 use url::Url;
 
@@ -80,22 +80,22 @@ impl From<RequestError> for ServerError {
 
 /// A connection that keeps to `PRAVO_OFFLINE`.
 struct Client {
-    web: HttpClient<'static>,
+    http_client: HttpClient<'static>,
     is_offline: bool,
 }
 
 impl Client {
     fn new(options: &Options, tokens: Tokens) -> Result<Self, ServerError> {
-        let web = HttpClient::new(tokens, options, &|_| {});
+        let http_client = HttpClient::new(tokens, options, &|_| {});
         Ok(Self {
-            web: web.map_err(ServerError::Failed)?,
+            http_client: http_client.map_err(ServerError::Failed)?,
             is_offline: options.offline,
         })
     }
 
     fn exchange(&self, call: &HttpRequest<'_>) -> Result<HttpResponse, ServerError> {
         self.refuse_if_offline(&call.url)?;
-        Ok(self.web.exchange(call)?)
+        Ok(self.http_client.exchange(call)?)
     }
 
     fn refuse_if_offline(&self, url: &Url) -> Result<(), ServerError> {

@@ -4,7 +4,7 @@
 
 mod netrc;
 
-use crate::web::{host, is_safe};
+use crate::http_client::{host, is_safe};
 use netrc::Netrc;
 use pravo_provider::find::config::{Config, Secret};
 use std::cell::RefCell;
@@ -111,13 +111,13 @@ impl Tokens {
     pub(crate) fn of(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
     ) -> Result<Option<Credential>, String> {
         let Some(asked) = host(url).filter(|_| is_safe(url)) else {
             return Ok(None);
         };
 
-        let token = match login {
+        let token = match credential_scope {
             CredentialScope::None => None,
             CredentialScope::Netrc => return Ok(self.netrc.as_ref()?.login(url)),
             CredentialScope::Registry { host, service } if url.origin() == service.origin() => {

@@ -270,27 +270,33 @@ pub fn has_other_provider_config(record: &Record, now: &ProviderConfig) -> bool 
 }
 
 /// Returns the reason why a plan refreshes a record, or `None` if it does not.
-pub fn read_cause(record: &Record, look: &RefreshInputs<'_>, now: Time) -> Option<ReadCause> {
-    if look.refresh == Refresh::Nothing {
+pub fn read_cause(
+    record: &Record,
+    refresh_inputs: &RefreshInputs<'_>,
+    now: Time,
+) -> Option<ReadCause> {
+    if refresh_inputs.refresh == Refresh::Nothing {
         return None;
     }
 
     // These hold whatever the age of the record.
-    if let Some(doubt) = doubt(record, look.lock) {
+    if let Some(doubt) = doubt(record, refresh_inputs.lock) {
         return Some(ReadCause::Forced(doubt));
     }
-    if let Some(config) = look.provider_config
+    if let Some(config) = refresh_inputs.provider_config
         && has_other_provider_config(record, config)
     {
         return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
     }
-    if look.refresh == Refresh::All {
+    if refresh_inputs.refresh == Refresh::All {
         return Some(ReadCause::Forced(Reason::RefreshAll));
     }
 
     // By default, an old record that no change reaches is left unread.
-    let is_too_old = look.age.is_older(record.refreshed_at, now);
-    let age_counts = look.looked_at || look.own_age || look.refresh == Refresh::Expired;
+    let is_too_old = refresh_inputs.age.is_older(record.refreshed_at, now);
+    let age_counts = refresh_inputs.looked_at
+        || refresh_inputs.own_age
+        || refresh_inputs.refresh == Refresh::Expired;
     if is_too_old && (age_counts || record.gone) {
         return Some(ReadCause::Older);
     }

@@ -135,12 +135,12 @@ impl Edit {
         txn: TransactionId,
         timeout: Duration,
     ) -> Result<Self, LockError> {
-        let purpose = LockOptions {
+        let options = LockOptions {
             txn: Some(txn.clone()),
             timeout,
             ..LockOptions::default()
         };
-        let held = locker.acquire_all(addrs, &purpose).await?;
+        let held = locker.acquire_all(addrs, &options).await?;
         Ok(Self::with_locks(locker, txn, held))
     }
 

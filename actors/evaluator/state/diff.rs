@@ -1,6 +1,6 @@
 //! Compares a node with its record, once its dependencies are planned.
 
-use super::{EvalState, NodeDecision, NodeEvalState, PassInputs, ProviderNow, PublishedValue};
+use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, PublishedValue, VisitTask};
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::graph::is_foreign;
@@ -134,7 +134,7 @@ impl EvalState {
 
         let decision = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
         Ok(decision.unwrap_or_else(|| {
-            NodeDecision::Reach(Box::new(PassInputs {
+            NodeDecision::Reach(Box::new(VisitTask {
                 config,
                 hash,
                 causes,
@@ -245,7 +245,7 @@ impl EvalState {
         if self.input.read.contains(address) && !is_other_config(record, provider_config) {
             return None;
         }
-        let look = RefreshInputs {
+        let refresh_inputs = RefreshInputs {
             refresh: self.input.refresh,
             age: &node.age,
             own_age: node.own_age,
@@ -253,8 +253,9 @@ impl EvalState {
             lock: self.input.left_locks.get(address),
             provider_config,
         };
-        let is_converted = is_foreign(record, &node.decl) && look.refresh != Refresh::Nothing;
-        reach::read_cause(record, &look, self.input.now)
+        let is_converted =
+            is_foreign(record, &node.decl) && refresh_inputs.refresh != Refresh::Nothing;
+        reach::read_cause(record, &refresh_inputs, self.input.now)
             .or_else(|| is_converted.then_some(ReadCause::Forced(Reason::ReadForConversion)))
     }
 
@@ -351,7 +352,7 @@ impl EvalState {
             read.get_or_insert(ReadCause::Forced(Reason::FilesChanged));
         }
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
-            NodeDecision::Reach(Box::new(PassInputs {
+            NodeDecision::Reach(Box::new(VisitTask {
                 config,
                 hash: Some(hash),
                 causes,

@@ -104,8 +104,8 @@ impl EvalState {
         if opinion.objections.is_empty() && !claims.absent.is_empty() && plain.assume_conditions() {
             let nodes: FxHashSet<Address> = plain.nodes().into_iter().collect();
             let declared = claims.absent.iter().filter(|node| nodes.contains(*node));
-            let objection = |node: &Address| (node.clone(), VerifyMismatch::MayBeDeclared);
-            opinion.objections = declared.map(objection).collect();
+            let mismatch = |node: &Address| (node.clone(), VerifyMismatch::MayBeDeclared);
+            opinion.objections = declared.map(mismatch).collect();
         }
         if !opinion.in_open_containers.is_empty() {
             self.spec
@@ -253,10 +253,10 @@ impl EvalState {
 
 impl VerifyOutcome {
     /// Notes if the plain evaluation agrees with a claim. `None` means that it can't decide.
-    fn note(&mut self, address: &Address, agrees: Option<bool>, objection: VerifyMismatch) {
+    fn note(&mut self, address: &Address, agrees: Option<bool>, mismatch: VerifyMismatch) {
         self.has_doubts |= agrees.is_none();
         if agrees == Some(false) {
-            self.objections.push((address.clone(), objection));
+            self.objections.push((address.clone(), mismatch));
         }
     }
 }

@@ -27,7 +27,7 @@ impl ResourceGraph {
     pub(crate) fn check_skipped(
         &self,
         plan: &Plan,
-        rank: Option<JobOrder<'_>>,
+        job_order: Option<JobOrder<'_>>,
     ) -> Result<Vec<String>, RunError> {
         let Some(skipped) = &self.skipped else {
             return Ok(Vec::new());
@@ -48,8 +48,8 @@ impl ResourceGraph {
 
         // Only `-sequence` promises the result of a queue, so other applies just warn. But a saved
         // plan could not follow a skipped move, and would destroy the object instead.
-        let is_allowed = rank.is_some_and(|it| it.trunk.allows_skipped);
-        if is_allowed || !rank.is_some_and(JobOrder::has_number) {
+        let is_allowed = job_order.is_some_and(|it| it.trunk.allows_skipped);
+        if is_allowed || !job_order.is_some_and(JobOrder::has_number) {
             warnings.extend(objections.drain(..).map(|it| SkippedEffects::allowed(&it)));
             objections.extend(check.objections_to_saved_plan().filter(|_| !is_allowed));
         }
@@ -183,12 +183,12 @@ impl Check<'_> {
         // object does less harm, and is refused only if the path is certain.
         let is_misused = is_destroyed || path.is_certain && is_in_use;
 
-        let verb = match trace.course {
+        let verb = match trace.outcome {
             // A `removed` block has handed the object to somebody else.
             ReplayOutcome::Forgotten if is_misused => "forgets",
             ReplayOutcome::Undecided if is_destroyed => "may move",
             // An import has given the address to another object than the recorded one.
-            _ if end.course == ReplayOutcome::Supplanted && is_misused => {
+            _ if end.outcome == ReplayOutcome::Supplanted && is_misused => {
                 "lets an import take the place of"
             }
             ReplayOutcome::Recorded
@@ -219,24 +219,28 @@ impl Check<'_> {
     fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
         let change = self.changes.get(home).filter(|it| it.gives_up_object())?;
         let traces = self.skipped.paths.get(home)?.iter().map(|it| &it.trace);
-        let doubts = traces.flat_map(|trace| trace.doubts.iter().map(move |it| (trace, it)));
+        let conflicts = traces.flat_map(|trace| trace.conflicts.iter().map(move |it| (trace, it)));
 
-        let (commit, verb) = doubts.rev().find_map(|(trace, doubt)| match doubt {
-            ReplayConflict::Edit { arguments, .. } if only_replaces(change, trace, arguments) => {
-                None
-            }
-            ReplayConflict::Edit { commit, .. } => Some((commit, "edits")),
-            ReplayConflict::Unknown { commit } => Some((commit, "may edit")),
-            ReplayConflict::Unprotected { commit } => Some((commit, "lifts the protection of")),
-            ReplayConflict::Unread(_) => None,
-        })?;
+        let (commit, verb) = conflicts
+            .rev()
+            .find_map(|(trace, conflict)| match conflict {
+                ReplayConflict::Edit { arguments, .. }
+                    if only_replaces(change, trace, arguments) =>
+                {
+                    None
+                }
+                ReplayConflict::Edit { commit, .. } => Some((commit, "edits")),
+                ReplayConflict::Unknown { commit } => Some((commit, "may edit")),
+                ReplayConflict::Unprotected { commit } => Some((commit, "lifts the protection of")),
+                ReplayConflict::Unread(_) => None,
+            })?;
         Some(self.objection(commit, verb, home))
     }
 
     /// Reports a conflict if the plan creates what a queue would have imported.
     fn objection_to_create(&self, import: &ReplayedRecord) -> Option<Diagnostic> {
         let address = self.destination(import)?;
-        (import.course == ReplayOutcome::Recorded && self.creates(address))
+        (import.outcome == ReplayOutcome::Recorded && self.creates(address))
             .then(|| self.objection(&import.commit, "imports", address))
     }
 
@@ -244,8 +248,8 @@ impl Check<'_> {
     /// plan destroys, or imported anything that it creates.
     fn objection_to_gap(&self, gap: &HistoryGap) -> Option<Diagnostic> {
         let is_gap =
-            |doubt: &ReplayConflict| matches!(doubt, ReplayConflict::Unread(it) if **it == *gap);
-        let lost = Vec::from_iter(self.given_up().filter(|it| self.doubts(it).any(is_gap)));
+            |one: &ReplayConflict| matches!(one, ReplayConflict::Unread(it) if **it == *gap);
+        let lost = Vec::from_iter(self.given_up().filter(|it| self.conflicts(it).any(is_gap)));
         let created = Vec::from_iter(self.created().filter(|_| gap.may_import));
 
         let (verb, nodes) = [("keep", lost), ("import", created)]
@@ -285,9 +289,9 @@ impl Check<'_> {
         SkippedEffects::objection(commit, &format!("{verb} {node}, which this plan {planned}"))
     }
 
-    fn doubts(&self, home: &Address) -> impl Iterator<Item = &ReplayConflict> {
+    fn conflicts(&self, home: &Address) -> impl Iterator<Item = &ReplayConflict> {
         let paths = self.skipped.paths.get(home).into_iter().flatten();
-        paths.flat_map(|it| &it.trace.doubts)
+        paths.flat_map(|it| &it.trace.conflicts)
     }
 
     fn given_up(&self) -> impl Iterator<Item = &Address> {

@@ -13,7 +13,7 @@ pub(crate) struct ReplayedRecord {
     pub(crate) address: Address,
     pub(crate) type_name: Name,
     pub(crate) lifecycle: RecordedLifecycle,
-    pub(crate) course: ReplayOutcome,
+    pub(crate) outcome: ReplayOutcome,
     /// The last commit that has changed any of the above.
     pub(crate) commit: Name,
 
@@ -21,7 +21,7 @@ pub(crate) struct ReplayedRecord {
     /// The arguments in the commit that the record is assumed to reflect.
     pub(crate) applied: Option<Arguments>,
     /// The reasons why the object can't be destroyed as it is, the oldest first.
-    pub(crate) doubts: Vec<ReplayConflict>,
+    pub(crate) conflicts: Vec<ReplayConflict>,
 }
 
 /// The configuration that a commit gives a resource.
@@ -100,11 +100,11 @@ impl ReplayedRecord {
             address: record.addr.clone(),
             type_name: record.origin.type_name.clone(),
             lifecycle: record.recorded_lifecycle(),
-            course: ReplayOutcome::Recorded,
+            outcome: ReplayOutcome::Recorded,
             commit: Name::default(),
             start,
             applied: None,
-            doubts: Vec::new(),
+            conflicts: Vec::new(),
         }
     }
 
@@ -114,11 +114,11 @@ impl ReplayedRecord {
             address: decl.address.clone(),
             type_name: decl.resource_type.type_name.clone(),
             lifecycle: decl.extras.lifecycle.recorded_lifecycle(None),
-            course: ReplayOutcome::Recorded,
+            outcome: ReplayOutcome::Recorded,
             commit: commit.clone(),
             start: StartEvidence::Named,
             applied,
-            doubts: Vec::new(),
+            conflicts: Vec::new(),
         }
     }
 
@@ -132,7 +132,7 @@ impl ReplayedRecord {
 
     pub(crate) fn has_ended(&self) -> bool {
         matches!(
-            self.course,
+            self.outcome,
             ReplayOutcome::Forgotten | ReplayOutcome::Undecided
         )
     }
@@ -142,8 +142,8 @@ impl ReplayedRecord {
     }
 
     /// Adds a conflict, unless the same edit has been noted for an older commit.
-    pub(crate) fn doubt(&mut self, new: ReplayConflict) {
-        let is_noted = self.doubts.iter().any(|old| match (old, &new) {
+    pub(crate) fn add_conflict(&mut self, new: ReplayConflict) {
+        let is_noted = self.conflicts.iter().any(|old| match (old, &new) {
             (
                 ReplayConflict::Edit { arguments: old, .. },
                 ReplayConflict::Edit { arguments: new, .. },
@@ -151,7 +151,7 @@ impl ReplayedRecord {
             (old, new) => old == new,
         });
         if !is_noted {
-            self.doubts.push(new);
+            self.conflicts.push(new);
         }
     }
 
@@ -163,10 +163,13 @@ impl ReplayedRecord {
         all.retain(|it| it.start == self.start);
 
         let is_alike = |it: &&mut Self| {
-            !it.differs_from(&self) && it.course == self.course && it.applied == self.applied
+            !it.differs_from(&self) && it.outcome == self.outcome && it.applied == self.applied
         };
         match all.iter_mut().find(is_alike) {
-            Some(alike) => self.doubts.into_iter().for_each(|it| alike.doubt(it)),
+            Some(alike) => self
+                .conflicts
+                .into_iter()
+                .for_each(|it| alike.add_conflict(it)),
             None => all.push(self),
         }
     }

@@ -83,7 +83,7 @@ impl Run<'_> {
 
         let mut error = self.annotate(answer.diagnostics);
         if !checked.errors.is_empty() {
-            let sensitive = &self.work.subject.change.extras.sensitive;
+            let sensitive = &self.work.target.change.extras.sensitive;
             let lines = checked.errors.iter().map(|v| {
                 match shown_pair(block, [planned, &checked.state], &v.path, sensitive) {
                     Some((old, new)) if old != new => {

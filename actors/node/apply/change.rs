@@ -11,7 +11,7 @@
 use super::call::ApplyResult;
 use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{DeclaredGraph, DesiredConfig};
+use crate::graph::{DesiredConfig, GraphNode};
 use crate::lock::NoteRecorded;
 use crate::node::ask::{Object, ProviderPlan, ResourceClient, identity_of};
 use crate::node::record::GenerationChange;
@@ -46,10 +46,7 @@ enum Remaining {
 
 impl Run<'_> {
     /// Creates or updates an object, if the provider still plans what was approved.
-    pub(super) async fn create_or_update(
-        &mut self,
-        node: &DeclaredGraph,
-    ) -> Result<(), StepFailure> {
+    pub(super) async fn create_or_update(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
         let (config, hash) = self.evaluate_config(node).await?;
         let resource_type = &node.decl.resource_type;
         let provider = self.instance(&resource_type.provider_key).await?;
@@ -58,8 +55,8 @@ impl Run<'_> {
         self.check_still_gone(node, &client).await?;
 
         // While the old object exists, the known values may show that it can stay.
-        let replaces = self.work.subject.is_replaced();
-        if replaces && !self.work.subject.ends_first() && !self.is_unplanned_config(&provider) {
+        let replaces = self.work.target.is_replaced();
+        if replaces && !self.work.target.ends_first() && !self.is_unplanned_config(&provider) {
             let prior = self.prior();
             if self
                 .needs_no_change(node, &client, &prior, &provider)
@@ -73,7 +70,7 @@ impl Run<'_> {
         let (approved, prior) = if replaces {
             (Action::Create, Object::default())
         } else {
-            (self.work.subject.change.action, self.prior())
+            (self.work.target.change.action, self.prior())
         };
         self.check_same_object(&client, &provider, &prior).await?;
 
@@ -88,7 +85,7 @@ impl Run<'_> {
         self.confirm_lock().await?;
 
         // An update was planned from a refresh with the plan's files, so their digest stays.
-        if approved == Action::Create || self.work.subject.planned_state.config_hash.is_none() {
+        if approved == Action::Create || self.work.target.planned_state.config_hash.is_none() {
             self.hash_files(node, &config);
         }
 
@@ -110,8 +107,8 @@ impl Run<'_> {
         prior: &Object,
         wanted: DesiredConfig<'_>,
     ) -> Result<ProviderPlan, StepFailure> {
-        let subject = &self.work.subject;
-        let is_tainted = subject.planned_state.tainted && !subject.is_replaced();
+        let target = &self.work.target;
+        let is_tainted = target.planned_state.tainted && !target.is_replaced();
         let operation = match approved {
             Action::Update => Operation::Update,
             _ => Operation::Create,
@@ -132,10 +129,10 @@ impl Run<'_> {
     /// have been made with the credentials of another account.
     async fn check_still_gone(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         client: &ResourceClient<'_>,
     ) -> Result<(), StepFailure> {
-        let change = &self.work.subject.change;
+        let change = &self.work.target.change;
         let needs_check = self.work.is_saved && change.gone && change.refreshed;
         let Some(record) = self.recorded().filter(|_| needs_check) else {
             return Ok(());
@@ -159,7 +156,7 @@ impl Run<'_> {
 
     /// Returns the object that the plan started from.
     pub(super) fn prior(&self) -> Object {
-        let planned_state = &self.work.subject.planned_state;
+        let planned_state = &self.work.target.planned_state;
         let identity = self.recorded().and_then(identity_of);
         Object {
             identity: identity.filter(|_| !planned_state.prior.is_null()),
@@ -171,12 +168,12 @@ impl Run<'_> {
     /// Compares the provider's new plan with the approved one, and stops the apply if they differ.
     fn compare_plans(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         approved: Action,
         prior: &Object,
         proposal: &ProviderPlan,
     ) -> Result<Remaining, StepFailure> {
-        let planned = &self.work.subject.planned_state.planned;
+        let planned = &self.work.target.planned_state.planned;
 
         if proposal.action == Action::NoOp && approved != Action::Create {
             let violations = check_result(node.typed.contract(), planned, &prior.data);
@@ -212,7 +209,7 @@ impl Run<'_> {
 
         let block = &node.typed.schema.block;
         let path = &violation.path;
-        let sensitive = &self.work.subject.change.extras.sensitive;
+        let sensitive = &self.work.target.change.extras.sensitive;
         let plan = if self.work.is_saved {
             "saved plan"
         } else {
@@ -230,7 +227,7 @@ impl Run<'_> {
     /// Writes only the record, because the object is already as planned.
     async fn record_no_change(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         prior: &Object,
         provider: &ProviderNow,
         hash: &str,
@@ -243,7 +240,7 @@ impl Run<'_> {
     /// Creates or updates the object, and records the result.
     async fn apply_proposal(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         client: &ResourceClient<'_>,
         prior: Object,
         proposal: ProviderPlan,
@@ -302,7 +299,7 @@ impl Run<'_> {
         }
 
         // Some providers store other values than the configured ones, which the record has to know.
-        let sensitive = &self.work.subject.change.extras.sensitive;
+        let sensitive = &self.work.target.change.extras.sensitive;
         let block = &client.typed.schema.block;
         let stored = StoredDifferences::find(
             block,
@@ -354,7 +351,7 @@ impl Run<'_> {
     /// came back, the old record stays.
     async fn record_result(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         mut result: ApplyResult,
         prior: Object,
         inputs: Inputs<'_>,
@@ -383,7 +380,7 @@ impl Run<'_> {
         };
         let touched = self.touched(action, record.revision);
         // A replacement that destroys first has removed the old record.
-        let old_version = self.version().filter(|_| !self.work.subject.ends_first());
+        let old_version = self.version().filter(|_| !self.work.target.ends_first());
         let version = self
             .append(Write::Put(Box::new(record), old_version), Some(touched))
             .await?;
@@ -402,7 +399,7 @@ impl Run<'_> {
 
         self.report.added = is_create;
         self.report.changed = !is_create;
-        self.report.forgotten = self.work.subject.change.order == ReplaceOrder::LeaveOld;
+        self.report.forgotten = self.work.target.change.order == ReplaceOrder::LeaveOld;
         self.publish(&result.object.data).await
     }
 
@@ -410,14 +407,14 @@ impl Run<'_> {
     /// failed, and until its provisioners have run.
     fn record_of_result(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         result: &ApplyResult,
         is_create: bool,
         inputs: Inputs<'_>,
     ) -> Result<Record, StepFailure> {
         let old = self.recorded();
         let has_failed = result.error.is_some();
-        let succession = if inputs.replaces {
+        let generation_change = if inputs.replaces {
             GenerationChange::Replaces
         } else {
             GenerationChange::Continues
@@ -427,14 +424,21 @@ impl Run<'_> {
 
         let mut record = self
             .writer()
-            .record(node, &result.object, inputs.provider, hash, old, succession)
+            .record(
+                node,
+                &result.object,
+                inputs.provider,
+                hash,
+                old,
+                generation_change,
+            )
             .map_err(|error| self.unrecordable(&error))?;
         record.extras.configured.clone_from(&result.configured);
         record.tainted = is_create && (has_failed || self.has_commands(ProvisionerPhase::Create));
 
-        if self.work.subject.ends_first() {
+        if self.work.target.ends_first() {
             record.extras.deposed.clear();
-        } else if self.work.subject.change.order == ReplaceOrder::CreateFirst
+        } else if self.work.target.change.order == ReplaceOrder::CreateFirst
             && let Some(old) = old
         {
             record.extras.deposed.push(old.deposed_by(&self.work.txn));
@@ -455,7 +459,7 @@ impl Run<'_> {
     /// checked if its configuration is fully known by now.
     pub(super) async fn needs_no_change(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         client: &ResourceClient<'_>,
         prior: &Object,
         provider: &ProviderNow,
@@ -464,7 +468,7 @@ impl Run<'_> {
             return Ok(false);
         };
 
-        let tainted = self.work.subject.planned_state.tainted;
+        let tainted = self.work.target.planned_state.tainted;
         let proposed = client
             .propose(prior, tainted, node.wants(&config, self.is_forced()))
             .await;

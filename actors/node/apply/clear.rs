@@ -34,10 +34,10 @@ impl Run<'_> {
     /// Destroys the deposed objects of the record. Each stays in the record until it is gone, so
     /// that another run can continue.
     pub(super) async fn destroy_deposed_objects(&mut self) -> Result<(), StepFailure> {
-        while let Some(stored) = self.work.subject.record.clone()
+        while let Some(stored) = self.work.target.record.clone()
             && let Some(old) = stored.extras.deposed.first()
         {
-            let outcome = if self.work.subject.change.extras.spared.contains(&old.key) {
+            let outcome = if self.work.target.change.extras.spared.contains(&old.key) {
                 DeposedOutcome::Left
             } else {
                 self.destroy_deposed(&stored, old).await?
@@ -45,7 +45,7 @@ impl Run<'_> {
             let mut record = stored.value.clone();
             record.extras.deposed.remove(0);
             // A replacement counts as one revision of the record, and one line of the log.
-            let own = !self.work.subject.is_replaced();
+            let own = !self.work.target.is_replaced();
             if own {
                 let writer = self.writer();
                 writer.stamp(
@@ -64,14 +64,14 @@ impl Run<'_> {
             let version = self.append(write, touched).await?;
             // The write released the permit, and more provider calls may follow.
             self.permit = self.context.permits.acquire().await.ok();
-            self.work.subject.record = version.map(|version| {
+            self.work.target.record = version.map(|version| {
                 Box::new(Versioned {
                     value: record,
                     version,
                 })
             });
             self.report.cleared += usize::from(outcome != DeposedOutcome::Left);
-            if outcome == DeposedOutcome::DestroyedWithDoubt && !self.work.subject.change.removed {
+            if outcome == DeposedOutcome::DestroyedWithDoubt && !self.work.target.change.removed {
                 self.check_survivor(self.address).await?;
             }
         }
@@ -164,7 +164,7 @@ impl Run<'_> {
 
     /// Checks the successor of the object that was just destroyed, if that was created earlier.
     pub(super) async fn check_successor(&mut self) -> Result<(), StepFailure> {
-        match self.work.subject.change.extras.successor.clone() {
+        match self.work.target.change.extras.successor.clone() {
             Some(successor) => self.check_survivor(&successor).await,
             None => Ok(()),
         }
@@ -247,7 +247,7 @@ impl Run<'_> {
                 let syntax = self
                     .context
                     .graph
-                    .syntax_at(&self.work.subject.change.address);
+                    .syntax_at(&self.work.target.change.address);
                 Err(StepFailure::Failed(error.with_advice(&syntax.advice(
                     syntax::Problem::StuckDeposed,
                     &self.context.graph.spelling.commands,

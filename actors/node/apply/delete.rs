@@ -4,7 +4,7 @@
 
 use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::DeclaredGraph;
+use crate::graph::GraphNode;
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::instance::instance_of;
 use crate::transaction::Write;
@@ -17,9 +17,9 @@ impl Run<'_> {
     /// Destroys an object. `successor` is the node that replaces it, if any.
     pub(super) async fn delete(
         &mut self,
-        successor: Option<&DeclaredGraph>,
+        successor: Option<&GraphNode>,
     ) -> Result<(), StepFailure> {
-        let Some(stored) = self.work.subject.record.clone() else {
+        let Some(stored) = self.work.target.record.clone() else {
             return Ok(());
         };
         let Some(typed) = self.context.graph.type_of(&stored).cloned() else {
@@ -40,7 +40,7 @@ impl Run<'_> {
             meta: self.provider_meta(),
         };
 
-        let planned_state = Arc::clone(&self.work.subject.planned_state);
+        let planned_state = Arc::clone(&self.work.target.planned_state);
         let prior = self.prior();
         self.check_same_object(&client, &provider, &prior).await?;
 

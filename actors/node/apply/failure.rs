@@ -82,7 +82,7 @@ impl Run<'_> {
         let mut record = Box::new(self.recorded()?.clone());
         record.refreshed_at = None;
 
-        let change = &self.work.subject.change;
+        let change = &self.work.target.change;
         if change.action == Action::Update {
             let used = self.context.graph.with_indirect(&change.dependencies);
             record.add_uses(used.into_iter().cloned());
@@ -108,7 +108,7 @@ impl Run<'_> {
         asked: &ResourceClient<'_>,
         object: Object,
     ) -> Result<(), StepFailure> {
-        let Some(stored) = self.work.subject.record.clone() else {
+        let Some(stored) = self.work.target.record.clone() else {
             return Ok(());
         };
         let mut record = stored.value.clone();

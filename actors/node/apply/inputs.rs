@@ -4,7 +4,7 @@ use super::{Run, StepFailure};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{Configure, EvaluateConfig, EvaluateTriggers, Evaluator};
-use crate::graph::DeclaredGraph;
+use crate::graph::GraphNode;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::ask::ResourceClient;
 use crate::provider::ProviderHandle;
@@ -31,7 +31,7 @@ impl<'a> Run<'a> {
     /// Returns the current configuration, and its hash if it is fully known.
     pub(super) async fn configuration(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
     ) -> Result<(Data, Option<String>), StepFailure> {
         self.provide_own_ephemerals().await?;
         let config = self.evaluate(EvaluateConfig(self.address.clone())).await?;
@@ -47,7 +47,7 @@ impl<'a> Run<'a> {
     /// Returns the configuration with known values, and its hash.
     pub(super) async fn evaluate_config(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
     ) -> Result<(Data, String), StepFailure> {
         match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
@@ -59,14 +59,14 @@ impl<'a> Run<'a> {
     }
 
     /// Hashes the files that a provider is about to be given.
-    pub(super) fn hash_files(&mut self, node: &DeclaredGraph, config: &Data) {
+    pub(super) fn hash_files(&mut self, node: &GraphNode, config: &Data) {
         if node.tracks_files {
             self.files = self.context.files.digest(config, &node.typed.kind);
         }
     }
 
     /// Gives up that digest if the files have changed during the call.
-    pub(super) fn check_files(&mut self, node: &DeclaredGraph, config: &Data) {
+    pub(super) fn check_files(&mut self, node: &GraphNode, config: &Data) {
         if node.tracks_files {
             self.files =
                 self.context
@@ -77,7 +77,7 @@ impl<'a> Run<'a> {
 
     pub(super) async fn evaluate_triggers(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
     ) -> Result<Triggers, StepFailure> {
         self.provide_own_ephemerals().await?;
         self.evaluate(EvaluateTriggers(node.decl.address.clone()))
@@ -88,7 +88,7 @@ impl<'a> Run<'a> {
     /// decision stands, because a recreated object has changed even if its values are the same.
     pub(super) fn is_forced(&self) -> bool {
         self.work
-            .subject
+            .target
             .change
             .reasons
             .iter()
@@ -129,7 +129,7 @@ impl<'a> Run<'a> {
     /// Returns a client for calls about the resource type of a node.
     pub(super) fn client_for<'b>(
         &self,
-        node: &'b DeclaredGraph,
+        node: &'b GraphNode,
         plugin: &'b ProviderHandle,
     ) -> ResourceClient<'b>
     where
@@ -147,7 +147,7 @@ impl<'a> Run<'a> {
 
     /// Returns the `provider_meta` of the node's module, as JSON.
     pub(super) fn provider_meta(&self) -> Option<&'a str> {
-        let change = &self.work.subject.change;
+        let change = &self.work.target.change;
         let blocks = &self.context.graph.undeclared;
         blocks.provider_meta(self.address, change.mode, &change.type_name)
     }

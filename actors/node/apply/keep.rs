@@ -11,7 +11,7 @@
 use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{CheckAnswer, PublishValue};
-use crate::graph::DeclaredGraph;
+use crate::graph::GraphNode;
 use crate::node::ask::{Object, identity_of};
 use crate::node::plan::shown_id;
 use crate::node::record::{GenerationChange, Writer};
@@ -54,7 +54,7 @@ impl Run<'_> {
 
         // The second part of a replacement that creates first starts from this record.
         let for_next_part = match &write {
-            Write::Put(record, _) if self.work.subject.creates_first() => {
+            Write::Put(record, _) if self.work.target.creates_first() => {
                 Some(Record::clone(record))
             }
             _ => None,
@@ -143,9 +143,9 @@ impl Run<'_> {
 
     /// Rewrites a record whose object is unchanged, to update its hash, dependencies, versions or
     /// drift mark.
-    pub(super) async fn rewrite_record(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
+    pub(super) async fn rewrite_record(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
-        let planned_state = Arc::clone(&self.work.subject.planned_state);
+        let planned_state = Arc::clone(&self.work.target.planned_state);
         let hash = match &planned_state.config_hash {
             Some(hash) => hash.to_string(),
             None => self.evaluate_config(node).await?.1,
@@ -160,7 +160,7 @@ impl Run<'_> {
         let mut record = self.record_of_unchanged(node, &object, &provider, &hash)?;
         if self
             .work
-            .subject
+            .target
             .change
             .reasons
             .contains(&Reason::MatchesTfstate)
@@ -180,11 +180,11 @@ impl Run<'_> {
         }
 
         let is_unchanged = old.is_some_and(|old| has_same_content(&record, old));
-        if is_unchanged && !self.work.subject.must_be_written {
+        if is_unchanged && !self.work.target.must_be_written {
             return self.publish(&object.data).await;
         }
 
-        let change = &self.work.subject.change;
+        let change = &self.work.target.change;
         let action = if change.reasons.contains(&Reason::DependenciesChanged) {
             LoggedAction::Edges
         } else if !change.lifecycle().is_empty() {
@@ -201,7 +201,7 @@ impl Run<'_> {
     /// next plan reads it.
     async fn refresh_taken_over(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         provider: &ProviderNow,
         object: &Object,
         record: &mut Record,
@@ -236,10 +236,10 @@ impl Run<'_> {
     }
 
     /// Records the result of a data source, reading it now if the plan deferred that.
-    pub(super) async fn read(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
+    pub(super) async fn read(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
-        let planned_state = Arc::clone(&self.work.subject.planned_state);
-        let is_deferred = self.work.subject.change.read == Some(ReadKind::Deferred);
+        let planned_state = Arc::clone(&self.work.target.planned_state);
+        let is_deferred = self.work.target.change.read == Some(ReadKind::Deferred);
         let (answer, hash) = match (&planned_state.config_hash, is_deferred) {
             (Some(hash), false) => (Data::clone(&planned_state.planned), hash.to_string()),
             _ => self.look_up(node, &provider).await?,
@@ -286,7 +286,7 @@ impl Run<'_> {
     /// configuration.
     async fn look_up(
         &mut self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         provider: &ProviderNow,
     ) -> Result<(Data, String), StepFailure> {
         let (config, hash) = self.evaluate_config(node).await?;
@@ -313,7 +313,7 @@ impl Run<'_> {
     /// Builds the next record of an object that this apply has neither changed nor read.
     pub(super) fn record_of_unchanged(
         &self,
-        node: &DeclaredGraph,
+        node: &GraphNode,
         object: &Object,
         provider: &ProviderNow,
         hash: &str,
@@ -343,26 +343,22 @@ impl Run<'_> {
             txn: &self.work.txn,
             commit: self.context.locker.holder().commit.as_ref(),
             now: self.context.clock.now(),
-            sensitive: &self.work.subject.change.extras.sensitive,
+            sensitive: &self.work.target.change.extras.sensitive,
             triggers: &self.triggers,
             files: self.files.as_ref(),
-            protects: self.work.subject.change.gains_protection(),
+            protects: self.work.target.change.gains_protection(),
         }
     }
 
     /// Returns the record that the step started from.
     pub(super) fn recorded(&self) -> Option<&Record> {
-        self.work
-            .subject
-            .record
-            .as_ref()
-            .map(|stored| &stored.value)
+        self.work.target.record.as_ref().map(|stored| &stored.value)
     }
 
     /// Returns the version of that record, which is the condition of the next write.
     pub(super) fn version(&self) -> Option<Version> {
         self.work
-            .subject
+            .target
             .record
             .as_ref()
             .map(|stored| stored.version.clone())

@@ -5,7 +5,7 @@
 
 use super::{ChangePart, Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{DeclaredGraph, is_foreign};
+use crate::graph::{GraphNode, is_foreign};
 use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use crate::run::RunError;
@@ -14,9 +14,9 @@ use pravo_plan::Reason;
 use pravo_plan::reach::has_other_provider_config;
 
 impl Run<'_> {
-    pub(super) async fn update_origin(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
-        let (subject, resource_type) = (&self.work.subject, &node.decl.resource_type);
-        let Some(stored) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
+    pub(super) async fn update_origin(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
+        let (target, resource_type) = (&self.work.target, &node.decl.resource_type);
+        let Some(stored) = target.record.as_ref().filter(|_| !target.change.removed) else {
             return Ok(());
         };
         // Rare paths are boxed, because the future of every step is as large as its largest path.
@@ -32,7 +32,7 @@ impl Run<'_> {
     /// Returns true if a provider is configured otherwise than the record says, and the plan did
     /// not know that.
     pub(super) fn is_unplanned_config(&self, provider: &ProviderNow) -> bool {
-        let reasons = &self.work.subject.change.reasons;
+        let reasons = &self.work.target.change.reasons;
         let differs = |record| has_other_provider_config(record, &provider.summary);
         self.recorded().is_some_and(differs) && !reasons.contains(&Reason::ProviderConfigChanged)
     }
@@ -73,8 +73,8 @@ impl Run<'_> {
     /// Gives the objects that are to be destroyed the present key of their instance. If there is
     /// none, the call that needs it says so.
     async fn follow_instance(&mut self) {
-        let is_replaced = self.work.subject.is_replaced();
-        let Some(stored) = &mut self.work.subject.record else {
+        let is_replaced = self.work.target.is_replaced();
+        let Some(stored) = &mut self.work.target.record else {
             return;
         };
         let instance = if is_replaced {
@@ -96,15 +96,15 @@ impl Run<'_> {
     }
 
     /// Replaces a foreign record with one that holds the object which the plan started from.
-    async fn convert_record(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
-        let subject = &self.work.subject;
-        let is_destroyed = subject.ends_first() && self.part == ChangePart::Make;
-        let has_object = !subject.planned_state.prior.is_null() && !is_destroyed;
-        let foreign = subject
+    async fn convert_record(&mut self, node: &GraphNode) -> Result<(), StepFailure> {
+        let target = &self.work.target;
+        let is_destroyed = target.ends_first() && self.part == ChangePart::Make;
+        let has_object = !target.planned_state.prior.is_null() && !is_destroyed;
+        let foreign = target
             .record
             .as_ref()
             .filter(|stored| has_object && stored.mode == Mode::Managed);
-        let (Some(mut stored), planned_state) = (foreign.cloned(), subject.planned_state.clone())
+        let (Some(mut stored), planned_state) = (foreign.cloned(), target.planned_state.clone())
         else {
             return Ok(());
         };
@@ -143,7 +143,7 @@ impl Run<'_> {
         origin.provider = resource_type.source.clone();
         origin.provider_key = resource_type.provider_key.clone();
         origin.provider_version = self.context.graph.version(&resource_type.source).into();
-        self.work.subject.record = Some(stored);
+        self.work.target.record = Some(stored);
         // The step acquires its own guard.
         self.applying = None;
         Ok(())

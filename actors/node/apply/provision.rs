@@ -21,7 +21,7 @@ const LAST_LINES: usize = 20;
 impl Run<'_> {
     pub(super) fn has_commands(&self, when: ProvisionerPhase) -> bool {
         self.work
-            .subject
+            .target
             .change
             .extras
             .commands
@@ -46,7 +46,7 @@ impl Run<'_> {
             Some(&tainted.value),
             GenerationChange::Continues,
         );
-        self.work.subject.record = Some(tainted.into());
+        self.work.target.record = Some(tainted.into());
         let touched = self.touched(LoggedAction::Untaint, record.revision);
         self.append(Write::Put(record.into(), self.version()), Some(touched))
             .await?;
@@ -58,7 +58,7 @@ impl Run<'_> {
         when: ProvisionerPhase,
         object: &Data,
     ) -> Result<(), StepFailure> {
-        let change = Arc::clone(&self.work.subject.change);
+        let change = Arc::clone(&self.work.target.change);
         let asked = EvaluateCommands {
             change: Arc::clone(&change),
             when,

@@ -64,7 +64,7 @@ pub(crate) enum ChangePart {
 /// The change of one node, with the actors that it needs to apply it.
 #[derive(Clone)]
 pub(crate) struct ApplyWork {
-    pub(crate) subject: ApplyTarget,
+    pub(crate) target: ApplyTarget,
     /// True if the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.

@@ -25,7 +25,7 @@ pub(super) async fn import(
     plugin: &ProviderHandle,
     refreshed: &mut Refreshed,
 ) -> Result<(), RunError> {
-    let (PlanGoal::Declared(task), Some(index)) = (&work.aim, work.index) else {
+    let (PlanGoal::Declared(task), Some(index)) = (&work.goal, work.index) else {
         return Ok(());
     };
     let Some(key) = task.import.clone() else {
@@ -96,7 +96,7 @@ pub(super) async fn import(
         }
         refreshed.written = Some(config);
     }
-    if let PlanGoal::Declared(task) = &mut work.aim {
+    if let PlanGoal::Declared(task) = &mut work.goal {
         task.causes = vec![Reason::Imported(shown)];
         task.config = refreshed
             .written

@@ -1,7 +1,7 @@
 //! Reads a data source during a plan, and compares the result with its record.
 
 use super::{Entry, PlanWork, PlannedNode, Refreshed, shown_id};
-use crate::evaluator::state::PassInputs;
+use crate::evaluator::state::VisitTask;
 use crate::node::ask::ResourceClient;
 use crate::node::context::NodeContext;
 use crate::node::convert::refusal;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 pub(super) async fn look_up(
     context: &NodeContext,
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<PlannedNode, PluginError> {
@@ -94,7 +94,7 @@ pub(super) async fn look_up(
 /// Asks the provider, unless it has had the same question in this plan and would answer the same.
 async fn answer_of(
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     asked: &ResourceClient<'_>,
 ) -> Result<(Data, Vec<Diagnostic>), PluginError> {
     let read = asked.look_up(&task.config);
@@ -118,7 +118,7 @@ async fn answer_of(
 async fn clear_stale_lock(
     context: &NodeContext,
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
 ) -> Result<(), PluginError> {
     if let Some(ReadCause::Forced(Reason::LockLeft(..))) = &task.read
         && context.unwritten.may_clear_lock(&work.address)
@@ -134,7 +134,7 @@ async fn clear_stale_lock(
 }
 
 /// Updates the record of an unchanged data source, if that can spare a later plan the read.
-fn note_read(context: &NodeContext, work: &PlanWork, task: &PassInputs, refreshed: &mut Refreshed) {
+fn note_read(context: &NodeContext, work: &PlanWork, task: &VisitTask, refreshed: &mut Refreshed) {
     if let Some(stored) = &work.record
         && (matches!(*work.age, Age::Every(..))
             || work.has_other_provider_config()
@@ -152,7 +152,7 @@ fn note_read(context: &NodeContext, work: &PlanWork, task: &PassInputs, refreshe
 
 fn answered(
     work: &PlanWork,
-    task: &PassInputs,
+    task: &VisitTask,
     recorded: Option<Data>,
     answer: Data,
     reasons: Vec<Reason>,

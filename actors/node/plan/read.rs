@@ -45,7 +45,7 @@ impl PriorObject {
             }
             None => asked.stored(kept).await?,
         };
-        if work.aim.read_cause().is_some() {
+        if work.goal.read_cause().is_some() {
             return Box::pin(Self::read(context, work, asked, kept, stored)).await;
         }
         // Nothing of a gone object, not even its private data, belongs to a new one.
@@ -76,7 +76,7 @@ impl PriorObject {
         if object.data.is_null() {
             object = Object::default();
         }
-        let config = match &work.aim {
+        let config = match &work.goal {
             PlanGoal::Declared(task) => Some(&task.config),
             PlanGoal::Read(_) | PlanGoal::Input(_) | PlanGoal::Delete { .. } => None,
         };
@@ -139,16 +139,16 @@ impl PriorObject {
                 .extend(self.warning(work, &context.graph.spelling));
             return Ok(());
         }
-        let mut provider_config = work.aim.provider().summary.clone();
+        let mut provider_config = work.goal.provider().summary.clone();
         if stored.extras.provider_config.secrets.is_none()
-            && work.aim.provider().key != stored.origin.provider_key
+            && work.goal.provider().key != stored.origin.provider_key
         {
             // The record still belongs to another instance, which may have other secrets.
             provider_config.secrets = None;
         }
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
-            if found == ReadResult::Same && matches!(work.aim, PlanGoal::Read(_)) {
+            if found == ReadResult::Same && matches!(work.goal, PlanGoal::Read(_)) {
                 provider_config = stored.extras.provider_config.clone();
             } else if found != ReadResult::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
@@ -186,7 +186,7 @@ impl PriorObject {
         if found == ReadResult::Differs {
             note_attributes(&mut next, recorded, &object.data);
         }
-        if let PlanGoal::Declared(task) = &work.aim
+        if let PlanGoal::Declared(task) = &work.goal
             && work.has_other_files()
             && task.causes.is_empty()
             && proposal.is_some_and(|it| it.action == Action::NoOp)
@@ -245,7 +245,7 @@ impl PriorObject {
                 "{} is not found with the changed configuration of the provider {}; the recorded \
                  object may still exist, and an apply would leave it unmanaged",
                 spelling.of(&work.address),
-                spelling.provider(&work.aim.provider().key)
+                spelling.provider(&work.goal.provider().key)
             )
         })
     }

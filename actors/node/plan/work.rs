@@ -1,6 +1,6 @@
 //! The input and the report of a node's provider calls in a plan.
 
-use crate::evaluator::state::{PassInputs, ProviderNow};
+use crate::evaluator::state::{ProviderNow, VisitTask};
 use crate::graph::TypedSchema;
 use crate::named_files::are_unchanged;
 use crate::node::ask::ResourceClient;
@@ -30,7 +30,7 @@ pub(crate) struct PlanWork {
     pub(crate) record: Option<Arc<Versioned<Record>>>,
     /// The reason and the result, if an earlier pass of this plan has read the record.
     pub(crate) earlier: Option<(ReadCause, ReadResult)>,
-    pub(crate) aim: PlanGoal,
+    pub(crate) goal: PlanGoal,
     pub(crate) provider: ProviderRef,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -56,14 +56,14 @@ impl PlanWork {
 
     /// Returns true if the provider is configured differently than when the record was written.
     pub(super) fn has_other_provider_config(&self) -> bool {
-        let provider = self.aim.provider();
+        let provider = self.goal.provider();
         let differs = |record: &Record| has_other_provider_config(record, &provider.summary);
         provider.is_known() && self.record.as_ref().is_some_and(|kept| differs(kept))
     }
 
     /// Returns true if the node is planned only because its record comes from Terraform's file.
     pub(super) fn only_lacks_hash(&self) -> bool {
-        match (&self.aim, &self.record) {
+        match (&self.goal, &self.record) {
             (PlanGoal::Declared(task), Some(record)) => only_lacks_hash(record, &task.causes),
             _ => false,
         }
@@ -71,14 +71,14 @@ impl PlanWork {
 
     /// Returns true if the files that the configuration names may differ from the recorded ones.
     pub(super) fn has_other_files(&self) -> bool {
-        let (PlanGoal::Declared(task), Some(record)) = (&self.aim, &self.record) else {
+        let (PlanGoal::Declared(task), Some(record)) = (&self.goal, &self.record) else {
             return false;
         };
         !are_unchanged(record.extras.files.as_ref(), task.files.as_ref())
     }
 
     /// Returns the digest of the files that the provider has just seen, if the record keeps one.
-    pub(super) fn files_seen(&self, context: &NodeContext, task: &PassInputs) -> Option<Name> {
+    pub(super) fn files_seen(&self, context: &NodeContext, task: &VisitTask) -> Option<Name> {
         if !context.graph.nodes[self.index?].tracks_files {
             return None;
         }
@@ -90,7 +90,7 @@ impl PlanWork {
     /// Returns true if the provider takes a secret from elsewhere than the record says. Only an
     /// apply may record that, because it decides in which account the object is destroyed.
     pub(super) fn has_other_secret_origins(&self) -> bool {
-        let now = &self.aim.provider().summary;
+        let now = &self.goal.provider().summary;
         let record = self.record.as_ref();
         record.is_some_and(|record| record.extras.provider_config.has_other_origins(now))
     }
@@ -129,7 +129,7 @@ pub(crate) struct NodeInput {
 
 impl NodeInput {
     /// Builds the work for the node, given its aim.
-    pub(crate) fn work(self, context: &NodeContext, aim: PlanGoal) -> PlanWork {
+    pub(crate) fn work(self, context: &NodeContext, goal: PlanGoal) -> PlanWork {
         let node = &context.graph.nodes[self.index];
         PlanWork {
             address: node.decl.address.clone(),
@@ -143,8 +143,8 @@ impl NodeInput {
             earlier: self.earlier,
             provider: context
                 .providers
-                .of_instance(aim.provider(), &node.decl.resource_type.source),
-            aim,
+                .of_instance(goal.provider(), &node.decl.resource_type.source),
+            goal,
             transaction: self.transaction,
             txn: self.txn,
             now: self.now,
@@ -155,7 +155,7 @@ impl NodeInput {
 /// The purpose of the work.
 pub(crate) enum PlanGoal {
     /// A declared node: its record is read if the task says so, and it is planned if it has to be.
-    Declared(Box<PassInputs>),
+    Declared(Box<VisitTask>),
     /// Only its record is read.
     Read(ProviderNow),
     /// A planned node depends on it, so its record is read and its provider is asked whether it

@@ -64,7 +64,7 @@ impl Refreshed {
         }
 
         // The write of the apply also removes the lock that a stopped one has left.
-        let cause = work.aim.read_cause();
+        let cause = work.goal.read_cause();
         if !is_unchanged || matches!(cause, Some(ReadCause::Forced(Reason::LockLeft(_)))) {
             context.unwritten.add_refresh(read, same_revision.clone());
         } else if matches!(*work.age, Age::Every(..))
@@ -88,7 +88,7 @@ impl Refreshed {
             || read.origin.provider_version == context.graph.version(&work.source);
 
         // An `ignore_changes` that only this checkout has would hide drift from all others.
-        let is_edited = matches!(&work.aim, PlanGoal::Declared(task) if !task.causes.is_empty());
+        let is_edited = matches!(&work.goal, PlanGoal::Declared(task) if !task.causes.is_empty());
         let may_hide_drift = is_edited && self.found == Some(ReadResult::Ignored);
 
         has_same_version
@@ -167,7 +167,7 @@ async fn note_time(
 /// Returns true if the time of this read can spare a later plan from reading again. It can't if
 /// the resource is read by every plan anyway, or if the apply writes its record.
 fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&PlannedNode>) -> bool {
-    let is_forced = work.aim.read_cause() != Some(&ReadCause::Older);
+    let is_forced = work.goal.read_cause() != Some(&ReadCause::Older);
     let is_changed = matches!(planned, Some(PlannedNode::Entry(entry)) if entry.action.is_change());
     let has_age = matches!(*work.age, Age::Every(..));
     if context.apply_follows {
@@ -175,7 +175,7 @@ fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&Plann
     }
 
     // `drift -limit` goes by the time, to read other records in its next run.
-    let is_only_read = matches!(work.aim, PlanGoal::Read(_));
+    let is_only_read = matches!(work.goal, PlanGoal::Read(_));
     is_forced || has_age || is_only_read || context.graph.conventions.records_every_read
 }
 

@@ -19,13 +19,13 @@ impl ApplyRun<'_> {
         let locker = &self.context.locker;
         let commit = locker.holder().commit.as_ref();
 
-        let subjects = self.jobs.iter_mut().filter_map(|job| job.subject.as_mut());
+        let targets = self.jobs.iter_mut().filter_map(|job| job.target.as_mut());
         let mut provisional = Vec::new();
-        for subject in subjects.filter(|subject| !subject.change.removed) {
-            if let Some(stored) = subject.record.as_deref_mut()
+        for target in targets.filter(|target| !target.change.removed) {
+            if let Some(stored) = target.record.as_deref_mut()
                 && (!stored.extras.moved_from.is_empty() || stored.extras.is_planned_import)
             {
-                subject.must_be_written = true;
+                target.must_be_written = true;
                 provisional.push(stored);
             }
         }

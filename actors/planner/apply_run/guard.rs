@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, HashSet};
 
 impl ApplyRun<'_> {
     pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
-        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
-        subjects.map(|subject: &ApplyTarget| &*subject.change)
+        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        targets.map(|target: &ApplyTarget| &*target.change)
     }
 
     /// Returns a line for each object that must not be destroyed any more. `records` are all of
@@ -37,8 +37,8 @@ impl ApplyRun<'_> {
                     decisions.push(gate.deposed(record, old));
                 }
             }
-            let why = decisions.iter().find_map(|decision| decision.objection());
-            let why = why.map(|it| self.context.graph.objection_text(&record.addr, it));
+            let why = decisions.iter().find_map(|decision| decision.refusal());
+            let why = why.map(|it| self.context.graph.refusal_text(&record.addr, it));
             lines.extend(why.map(|why| {
                 format!(
                     "{} would be destroyed, but {why}",

@@ -53,7 +53,7 @@ impl ApplyRun<'_> {
         let context = self.context;
         let mut addresses = self.locked_nodes();
         addresses.extend(self.stand_in());
-        let purpose = LockOptions {
+        let options = LockOptions {
             txn: Some(self.txn.clone()),
             inherit: InheritLocks::Only(self.plan.stopped.clone()),
             timeout: lock_timeout,
@@ -64,7 +64,7 @@ impl ApplyRun<'_> {
         let on_wait = |lock: &_| others::announce_wait_for(context, lock);
         let held = context
             .locker
-            .acquire_all_with(&addresses, &purpose, on_wait)
+            .acquire_all_with(&addresses, &options, on_wait)
             .await;
         if started.elapsed() > LONG_WAIT {
             context.nodes.providers.stop_all().await;
@@ -101,15 +101,15 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes that the transaction lists while it runs.
     pub(super) fn scope(&self) -> ApplyScope {
-        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
-        let lookups = subjects.filter(|it| it.change.mode == Mode::Data);
+        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        let lookups = targets.filter(|it| it.change.mode == Mode::Data);
 
         ApplyScope {
             holds: self.locked_nodes().into_iter().collect(),
             lookups: lookups.map(|it| it.change.address.clone()).collect(),
             uses: self.intent.uses.clone(),
             destroys: self.intent.destroys.clone(),
-            renewal: self.renewal.clone(),
+            renewal: self.forced_changes.clone(),
         }
     }
 
@@ -150,8 +150,10 @@ impl ApplyRun<'_> {
                     (Ok(held), _) => untouched.push(held),
                 }
             }
-            for (held, ending) in [(done, ReleaseMode::Done), (untouched, ReleaseMode::Nothing)] {
-                let released = self.context.locker.release_all(held, ending).await;
+            for (held, release_mode) in
+                [(done, ReleaseMode::Done), (untouched, ReleaseMode::Nothing)]
+            {
+                let released = self.context.locker.release_all(held, release_mode).await;
                 result = result.and(released.map_err(RunError::from));
             }
         }

@@ -53,8 +53,8 @@ pub(super) fn loses_object(change: &Change) -> bool {
 impl Neighbours {
     /// Finds the neighbours among all records of the state.
     pub(super) fn find(graph: &ResourceGraph, jobs: &[NodeTask], records: &Records) -> Self {
-        let subjects = jobs.iter().filter_map(|job| job.subject.as_ref());
-        let changes = Vec::from_iter(subjects.map(|subject| &*subject.change));
+        let targets = jobs.iter().filter_map(|job| job.target.as_ref());
+        let changes = Vec::from_iter(targets.map(|target| &*target.change));
 
         let mut this = Self::default();
         for (job, change) in changes.iter().enumerate() {

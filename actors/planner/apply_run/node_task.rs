@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(super) struct NodeTask {
     pub(super) address: Address,
     /// The change and the record, until the node's actor takes them.
-    pub(super) subject: Option<ApplyTarget>,
+    pub(super) target: Option<ApplyTarget>,
     /// The first part of a change that has two.
     pub(super) first_part: Option<ChangePart>,
     /// The actor, between the two parts.
@@ -50,7 +50,7 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
             .planned_states
             .remove(&change.address)
             .unwrap_or_default();
-        let subject = ApplyTarget {
+        let target = ApplyTarget {
             must_be_written: false,
             planned_state: Arc::from(planned_state),
             change: Arc::new(change),
@@ -58,11 +58,11 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
         };
 
         jobs.push(NodeTask {
-            address: subject.change.address.clone(),
-            first_part: subject.first_of_two_parts(),
+            address: target.change.address.clone(),
+            first_part: target.first_of_two_parts(),
             made_at: 0,
-            lost_at: subject.change.gone.then_some(0),
-            subject: Some(subject),
+            lost_at: target.change.gone.then_some(0),
+            target: Some(target),
             node: None,
             report: None,
         });

@@ -19,12 +19,12 @@ impl ApplyRun<'_> {
     /// Returns the steps with their order. `records` are all of the state if an object is
     /// destroyed.
     pub(super) fn order(&self, records: &Records) -> Result<StepOrder, RunError> {
-        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
-        let edges = Vec::from_iter(subjects.clone().map(|subject| self.edges_of(subject)));
+        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        let edges = Vec::from_iter(targets.clone().map(|target| self.edges_of(target)));
         let tasks = Vec::from_iter(
-            subjects
+            targets
                 .zip(&edges)
-                .map(|(subject, edges)| task(subject, edges)),
+                .map(|(target, edges)| task(target, edges)),
         );
 
         let destroys = tasks.iter().any(|task| task.step_kind.ends());
@@ -40,28 +40,28 @@ impl ApplyRun<'_> {
         })
     }
 
-    fn edges_of(&self, subject: &ApplyTarget) -> Edges {
+    fn edges_of(&self, target: &ApplyTarget) -> Edges {
         let mut edges = Edges::default();
-        if let Some(record) = &subject.record {
+        if let Some(record) = &target.record {
             edges.deposed.extend(record.deposed_dependencies().cloned());
         }
-        if subject.change.action == Action::Update {
+        if target.change.action == Action::Update {
             let used = self
                 .context
                 .graph
-                .with_indirect(&subject.change.dependencies);
+                .with_indirect(&target.change.dependencies);
             edges.will_use.extend(used.into_iter().cloned());
         }
         edges
     }
 }
 
-fn task<'a>(subject: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
-    let change = &subject.change;
-    let record = subject.record.as_ref();
+fn task<'a>(target: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
+    let change = &target.change;
+    let record = target.record.as_ref();
     Task {
         address: &change.address,
-        step_kind: step_kind(subject),
+        step_kind: step_kind(target),
         declared: if change.removed {
             &[]
         } else {
@@ -76,12 +76,12 @@ fn task<'a>(subject: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
     }
 }
 
-fn step_kind(subject: &ApplyTarget) -> StepKind {
-    let change = &subject.change;
+fn step_kind(target: &ApplyTarget) -> StepKind {
+    let change = &target.change;
     match change.action {
         _ if change.removed => StepKind::Gone,
-        _ if subject.ends_first() => StepKind::Replaced,
-        _ if subject.creates_first() => StepKind::Renewed,
+        _ if target.ends_first() => StepKind::Replaced,
+        _ if target.creates_first() => StepKind::Renewed,
         Action::Update => StepKind::Changed,
         _ => StepKind::Made,
     }

@@ -185,8 +185,8 @@ impl ApplyRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
-    let text = match objection {
+fn line((address, refusal): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
+    let text = match refusal {
         VerifyMismatch::Declared
         | VerifyMismatch::MayBeDeclared
         | VerifyMismatch::Unproven

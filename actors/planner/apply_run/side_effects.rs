@@ -39,8 +39,8 @@ impl SideEffects {
         }
 
         let mut changed = BTreeSet::new();
-        let subjects = tasks.iter().filter_map(|it| it.subject.as_ref());
-        for (task, change) in subjects.map(|it| &it.change).enumerate() {
+        let targets = tasks.iter().filter_map(|it| it.target.as_ref());
+        for (task, change) in targets.map(|it| &it.change).enumerate() {
             if change.deferred() {
                 found.deferred.insert(change.address.clone());
             } else if change.mode == Mode::Managed && change.action.is_change() {
@@ -124,7 +124,7 @@ impl ApplyRun<'_> {
         }
         let started = inputs
             .iter()
-            .filter(|(_, task)| self.jobs[*task].subject.is_none());
+            .filter(|(_, task)| self.jobs[*task].target.is_none());
         outdated.extend(started.map(|(input, _)| input.clone()));
 
         let state = self.context.locker.state();

@@ -112,7 +112,7 @@ impl ApplyRun<'_> {
     fn spawn_node(&mut self, index: usize) -> Option<Addr<Node>> {
         let job = &mut self.jobs[index];
         let work = ApplyWork {
-            subject: job.subject.take()?,
+            target: job.target.take()?,
             is_saved: self.is_saved,
             checker: self.checker.clone(),
             lock: self.locks[&job.address].clone(),

@@ -29,7 +29,7 @@ pub(super) enum ApplyTurn {
 
 /// The claim of an apply to be no older than the others.
 pub(super) struct NewestClaim<'a> {
-    rank: JobOrder<'a>,
+    job_order: JobOrder<'a>,
     /// True if the plan changes more than `-replace` asks for.
     has_edits: bool,
     /// The mark that a reader of the plan was warned of.
@@ -43,33 +43,37 @@ impl<'a> NewestClaim<'a> {
     pub(super) fn of(
         context: &'a RunContext,
         plan: &Plan,
-        renewal: Option<&ForcedChanges>,
+        forced_changes: Option<&ForcedChanges>,
     ) -> Option<Self> {
-        Self::new(context.rank()?, plan, renewal)
+        Self::new(context.job_order()?, plan, forced_changes)
     }
 
-    fn new(rank: JobOrder<'a>, plan: &Plan, renewal: Option<&ForcedChanges>) -> Option<Self> {
-        is_ranked(rank.holder).then(|| Self {
-            rank,
-            has_edits: others::has_edits(plan, renewal),
+    fn new(
+        job_order: JobOrder<'a>,
+        plan: &Plan,
+        forced_changes: Option<&ForcedChanges>,
+    ) -> Option<Self> {
+        is_ranked(job_order.holder).then(|| Self {
+            job_order,
+            has_edits: others::has_edits(plan, forced_changes),
             is_whole: plan.seen.is_whole && !plan.is_destroy(),
-            accepted: (!rank.trunk.is_unattended).then(|| plan.seen.newest.clone()),
+            accepted: (!job_order.trunk.is_unattended).then(|| plan.seen.newest.clone()),
         })
     }
 
     /// Fails if a newer job has started, whose work this one must leave alone.
     pub(super) fn check(&self, newest: &NewestJobMark) -> Result<(), RunError> {
         // With `-allow-older`, only a whole plan has lowered the number in the mark.
-        if self.is_whole || !self.rank.trunk.allows_older {
-            self.rank.refuse_if_superseded(newest)?;
+        if self.is_whole || !self.job_order.trunk.allows_older {
+            self.job_order.refuse_if_superseded(newest)?;
         }
 
         // A person who was warned of a newer commit and said yes may undo it, but no commit that
         // has come since. A mere `-replace` undoes nothing.
         let is_accepted = |it: &NewestJobMark| it.commit == newest.commit;
         let is_wanted =
-            self.rank.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
-        match self.rank.behind(newest) {
+            self.job_order.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
+        match self.job_order.behind(newest) {
             Some(sentence) if self.has_edits && !is_wanted => Err(older_commit(sentence)),
             _ => Ok(()),
         }
@@ -82,23 +86,23 @@ impl<'a> NewestClaim<'a> {
 
         // Without `-sequence`, a job takes over only if it is unattended and its commit descends
         // from the marked one. Any other plan is applied unchanged.
-        let rank = self.rank;
-        let follows = || rank.relation(old.commit.as_deref()) == CommitRelation::Older;
-        Ok(rank.has_number() || rank.trunk.is_unattended && follows())
+        let job_order = self.job_order;
+        let follows = || job_order.relation(old.commit.as_deref()) == CommitRelation::Older;
+        Ok(job_order.has_number() || job_order.trunk.is_unattended && follows())
     }
 
     /// Returns the mark after this job has started on the whole root.
     fn next_mark(&self, old: &NewestJobMark, now: Time) -> Result<NewestJobMark, RunError> {
-        if !self.rank.trunk.allows_older {
+        if !self.job_order.trunk.allows_older {
             self.check(old)?;
 
             // Such an apply from an old checkout is allowed. Marking its commit as the newest would
             // let the jobs between the two commits run again.
-            if !self.has_edits && self.rank.behind(old).is_some() {
+            if !self.has_edits && self.job_order.behind(old).is_some() {
                 return Ok(old.clone());
             }
         }
-        Ok(self.rank.mark(old, now))
+        Ok(self.job_order.mark(old, now))
     }
 }
 
@@ -114,7 +118,7 @@ pub(super) async fn take(
     later: Option<&[Address]>,
     lock_timeout: Duration,
 ) -> Result<ApplyTurn, RunError> {
-    let Some(rank) = context.rank() else {
+    let Some(job_order) = context.job_order() else {
         return Ok(ApplyTurn::Whole);
     };
     if let Some(sentence) = &plan.seen.undone {
@@ -127,7 +131,7 @@ pub(super) async fn take(
     // An older job may have applied between this plan and the mark that stops it. If the mark was
     // there before the plan read the state, that is ruled out.
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
-    let applies_in_parts = rank.applies_in_parts(lock_timeout);
+    let applies_in_parts = job_order.applies_in_parts(lock_timeout);
     if !may_have_missed && !applies_in_parts {
         return Ok(ApplyTurn::Whole);
     }
@@ -135,7 +139,7 @@ pub(super) async fn take(
     // The locks come first, so that an apply which ends in between shows in the records.
     let listing = context.locker.lock_listing().await?;
     let running = context.locker.running_applies(&listing).await;
-    let (older, awaited) = find_awaited(context, rank, plan, running, applies_in_parts);
+    let (older, awaited) = find_awaited(context, job_order, plan, running, applies_in_parts);
     let awaited = context.locker.once_begun(awaited).await?;
     let is_overtaken = plan.seen.has_older_applies
         || older > 0
@@ -160,7 +164,7 @@ pub(super) async fn take(
     }
 
     // Somebody has confirmed exactly this plan, so no new one may take its place unasked.
-    if !rank.trunk.is_unattended {
+    if !job_order.trunk.is_unattended {
         let reason = "another job has been running since the plan was made";
         return Err(RunError::stale(
             later.is_some(),
@@ -178,11 +182,11 @@ pub(super) async fn take(
 /// Fails if the mark can't be written.
 pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
     let is_whole = plan.seen.is_whole && !plan.is_destroy();
-    let Some(rank) = context.rank().filter(|it| it.has_number() && is_whole) else {
+    let Some(job_order) = context.job_order().filter(|it| it.has_number() && is_whole) else {
         return Ok(());
     };
 
-    let next = |old: &NewestJobMark| Ok(rank.trunk.with_attempt(rank.holder, old, false));
+    let next = |old: &NewestJobMark| Ok(job_order.trunk.with_attempt(job_order.holder, old, false));
     context.locker.state().update_newest(next).await.map(drop)
 }
 
@@ -191,13 +195,17 @@ pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<()
 /// # Errors
 /// Fails if the mark can't be written.
 pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    match context.rank() {
-        Some(rank) => note_finished(rank, &context.locker, plan).await,
+    match context.job_order() {
+        Some(job_order) => note_finished(job_order, &context.locker, plan).await,
         None => Ok(()),
     }
 }
 
-async fn note_finished(rank: JobOrder<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
+async fn note_finished(
+    job_order: JobOrder<'_>,
+    locker: &Locker,
+    plan: &Plan,
+) -> Result<(), RunError> {
     let seen = &plan.seen;
 
     // The next job reads no commit before a finished one. With work left, it would miss the `moved`
@@ -206,24 +214,24 @@ async fn note_finished(rank: JobOrder<'_>, locker: &Locker, plan: &Plan) -> Resu
         && !plan.is_destroy()
         && plan.postponed.open.is_empty()
         && plan.postponed.held.is_empty();
-    let is_noted = seen.is_settled && rank.finish(&seen.newest) == seen.newest;
-    if !is_ranked(rank.holder) || !is_complete || is_noted {
+    let is_noted = seen.is_settled && job_order.finish(&seen.newest) == seen.newest;
+    if !is_ranked(job_order.holder) || !is_complete || is_noted {
         return Ok(());
     }
 
-    let next = |old: &NewestJobMark| Ok::<_, RunError>(rank.finish(old));
+    let next = |old: &NewestJobMark| Ok::<_, RunError>(job_order.finish(old));
     locker.state().update_newest(next).await.map(drop)
 }
 
 /// Marks this job as the newest. Returns true if it takes over the work of older jobs.
 async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
-    let renewal = others::renewal(
+    let forced_changes = others::forced_changes(
         &context.graph,
         &plan.header.fingerprint,
         &plan.changes,
         &plan.planned_states,
     );
-    match NewestClaim::of(context, plan, renewal.as_ref()) {
+    match NewestClaim::of(context, plan, forced_changes.as_ref()) {
         Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
         None => Ok(false),
     }
@@ -233,7 +241,7 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
 /// for.
 fn find_awaited(
     context: &RunContext,
-    rank: JobOrder<'_>,
+    job_order: JobOrder<'_>,
     plan: &Plan,
     mut running: Vec<RunningApply>,
     applies_in_parts: bool,
@@ -242,7 +250,7 @@ fn find_awaited(
     if !plan.seen.is_whole {
         others::keep_selected(&context.graph, &plan.expects, &plan.postponed, &mut running);
     }
-    let (mut awaited, rest) = rank.split_older(running);
+    let (mut awaited, rest) = job_order.split_older(running);
     let older = awaited.len();
     if !applies_in_parts {
         return (older, awaited);

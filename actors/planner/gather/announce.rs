@@ -3,7 +3,7 @@
 use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::context::RunContext;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_model::{Address, Lock, Term};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, ReplaceOrder, reach};
@@ -13,16 +13,16 @@ use std::collections::{HashMap, HashSet};
 /// locks of stopped applies that no record needs.
 pub(in crate::planner) async fn stopped_creates(
     context: &RunContext,
-    findings: &mut PlanResults,
+    results: &mut PlanResults,
 ) -> Vec<Lock> {
     let moved = context.nodes.unwritten.new_addresses();
     let mut finished = Vec::new();
-    for lock in &findings.locks {
+    for lock in &results.locks {
         if context.locker.stopped_apply_of(lock).is_none() {
             continue;
         }
         let address = moved.get(&lock.addr).unwrap_or(&lock.addr);
-        let record = findings.records.get(address).map(|stored| &stored.value);
+        let record = results.records.get(address).map(|stored| &stored.value);
         let is_marked = context.locker.is_create_in_doubt(lock, record).await;
         // A read of this plan removes the lock if the record showed the create until then.
         let is_removed = async || matches!(context.locker.state().lock(&lock.addr).await, Ok(None));
@@ -35,7 +35,7 @@ pub(in crate::planner) async fn stopped_creates(
             finished.push(lock.value.clone());
             continue;
         }
-        findings
+        results
             .warnings
             .entry(lock.addr.clone())
             .or_default()
@@ -49,41 +49,41 @@ pub(in crate::planner) async fn stopped_creates(
 }
 
 /// Warns of records that can't be trusted without a refresh, when refreshing is off.
-pub(super) fn unread(context: &RunContext, findings: &mut PlanResults) {
-    let left: HashMap<&Address, &Lock> = findings
+pub(super) fn unread(context: &RunContext, results: &mut PlanResults) {
+    let left: HashMap<&Address, &Lock> = results
         .locks
         .iter()
         .filter(|lock| context.locker.stopped_apply_of(lock).is_some())
         .map(|lock| (&lock.addr, &lock.value))
         .collect();
-    for (_, record) in findings.records.indexed() {
+    for (_, record) in results.records.indexed() {
         if let Some(doubt) = reach::doubt(record, left.get(&record.addr).copied()) {
             let text = format!(
                 "{} was not read, although {doubt}",
                 context.graph.spell(&record.addr)
             );
-            let all = findings.warnings.entry(record.addr.clone()).or_default();
+            let all = results.warnings.entry(record.addr.clone()).or_default();
             all.push(text);
         }
     }
 }
 
 /// Returns the warnings that were collected, without duplicates.
-pub(in crate::planner) fn warnings(findings: &PlanResults) -> Vec<String> {
+pub(in crate::planner) fn warnings(results: &PlanResults) -> Vec<String> {
     let mut reported = HashSet::new();
     let mut all: Vec<String> = Vec::new();
-    let about_nodes = findings.warnings.values().flatten();
+    let about_nodes = results.warnings.values().flatten();
     all.extend(about_nodes.filter(|text| reported.insert(*text)).cloned());
-    all.extend(unrecorded(findings));
+    all.extend(unrecorded(results));
     all
 }
 
 /// Names the resources whose differences a search for drift can't report as drift.
 pub(in crate::planner) fn under_other_config(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
 ) -> Option<String> {
-    let reads = findings.reads.iter();
+    let reads = results.reads.iter();
     let differing = reads.filter(|(_, (_, found))| *found == ReadResult::UnderOtherConfig);
     let mut names = Vec::from_iter(differing.map(|(address, _)| address));
     names.sort_unstable_by_key(|it| it.as_str());
@@ -98,8 +98,8 @@ pub(in crate::planner) fn under_other_config(
 }
 
 /// Returns a warning if refreshed records could not be written.
-fn unrecorded(findings: &PlanResults) -> Option<String> {
-    let (count, error) = findings.unrecorded.as_ref()?;
+fn unrecorded(results: &PlanResults) -> Option<String> {
+    let (count, error) = results.unrecorded.as_ref()?;
     let records = match count {
         1 => "1 record was".to_owned(),
         n => format!("{n} records were"),
@@ -128,8 +128,8 @@ pub(super) fn awaiting_provider(graph: &ResourceGraph, awaiting: &[Address]) -> 
 }
 
 /// Returns a warning if `-only` or `-except` left something out.
-pub(super) fn partial(graph: &ResourceGraph, findings: &PlanResults) -> Option<String> {
-    let names = Vec::from_iter(findings.unselected());
+pub(super) fn partial(graph: &ResourceGraph, results: &PlanResults) -> Option<String> {
+    let names = Vec::from_iter(results.unselected());
     (!names.is_empty()).then(|| {
         format!(
             "this plan is partial; it leaves out these, which may have changes: {}",

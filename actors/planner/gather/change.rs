@@ -4,7 +4,7 @@ use super::recorded::RecordedEdges;
 use super::sensitive;
 use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_model::{Address, Record};
 use pravo_plan::{Action, Change, ChangeExtras, PlannedState, Reason, ReplaceOrder};
 use std::cell::LazyCell;
@@ -14,11 +14,11 @@ use std::sync::Arc;
 /// Returns the change of a declared node.
 pub(crate) fn declared_change(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     index: usize,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
-    let record = findings.records.at(index).map(|stored| &stored.value);
+    let record = results.records.at(index).map(|stored| &stored.value);
     let node = &graph.nodes[index];
     let address = node.decl.address.clone();
 
@@ -31,13 +31,13 @@ pub(crate) fn declared_change(
     dependents.sort();
 
     // An old object stays for as long as a record that waits for the next apply may use it.
-    let order = order(graph, findings, index, entry.action);
+    let order = order(graph, results, index, entry.action);
     let has_old_objects = match (entry.action, order) {
         (Action::Replace, ReplaceOrder::DeleteFirst) => false,
         (Action::Replace, ReplaceOrder::CreateFirst) => true,
         _ => record.is_some_and(|record| !record.extras.deposed.is_empty()),
     };
-    let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
+    let keeps_deposed = has_old_objects && results.used_by_held.contains(&address);
 
     let mut reasons = entry.reasons;
     if entry.action == Action::Replace && record.is_some_and(|it| it.tainted) {
@@ -54,7 +54,7 @@ pub(crate) fn declared_change(
         after: entry.after,
         schema: Arc::clone(&node.typed.block),
         read: entry.read,
-        refreshed: findings.is_read(&address),
+        refreshed: results.is_read(&address),
         drifted: entry.drifted,
         gone: entry.gone,
         removed: false,
@@ -65,12 +65,12 @@ pub(crate) fn declared_change(
             requires_replace: entry.extras.requires_replace.clone(),
             write_only_set: entry.extras.write_only_set.clone(),
             sensitive_before: sensitive::recorded(record),
-            deposed: deposed(graph, findings, record.filter(|_| !keeps_deposed)),
+            deposed: deposed(graph, results, record.filter(|_| !keeps_deposed)),
             keeps_deposed,
-            spared: findings.spared_keys(&address).to_vec(),
+            spared: results.spared_keys(&address).to_vec(),
             imported: record.and_then(|it| it.extras.imported.clone()),
             is_planned_import: record.is_some_and(|it| it.extras.is_planned_import),
-            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            warnings: results.warnings.get(&address).cloned().unwrap_or_default(),
             ..Default::default()
         }
         .into(),
@@ -82,13 +82,13 @@ pub(crate) fn declared_change(
 /// Returns the change that removes a record. Its edges are the recorded ones.
 pub(super) fn removed_change(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     edges: &RecordedEdges<'_>,
     index: Option<usize>,
     address: Address,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
-    let record = findings
+    let record = results
         .records
         .of(index, &address)
         .map(|stored| &stored.value);
@@ -115,7 +115,7 @@ pub(super) fn removed_change(
         after: None,
         schema: typed.map(|it| Arc::clone(&it.block)).unwrap_or_default(),
         read: None,
-        refreshed: findings.is_read(&address),
+        refreshed: results.is_read(&address),
         drifted: entry.drifted,
         gone: entry.gone,
         removed: true,
@@ -128,11 +128,11 @@ pub(super) fn removed_change(
             sensitive_before: sensitive::recorded(record),
             deposed: match entry.action {
                 Action::Forget if !entry.gone => Vec::new(),
-                _ => deposed(graph, findings, record),
+                _ => deposed(graph, results, record),
             },
-            spared: findings.spared_keys(&address).to_vec(),
+            spared: results.spared_keys(&address).to_vec(),
             imported: record.and_then(|record| record.extras.imported.clone()),
-            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            warnings: results.warnings.get(&address).cloned().unwrap_or_default(),
             ..Default::default()
         }
         .into(),
@@ -171,14 +171,14 @@ pub(super) fn explain_removals(graph: &ResourceGraph, changes: &mut [Change]) {
 /// Lists the deposed objects of a node that are destroyed, each by its `id`.
 fn deposed(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     record: Option<&Record>,
 ) -> Vec<Option<String>> {
     let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
         return Vec::new();
     };
 
-    let spared = findings.spared_keys(&record.addr);
+    let spared = results.spared_keys(&record.addr);
     let objects = record.extras.deposed.iter();
     let objects = objects
         .filter(|old| !spared.contains(&old.key))
@@ -194,11 +194,11 @@ fn deposed(
 /// Chooses what happens to the old object of a replaced node.
 fn order(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     index: usize,
     action: Action,
 ) -> ReplaceOrder {
-    match findings.spared.get(graph.graph.address(index)) {
+    match results.spared.get(graph.graph.address(index)) {
         _ if action != Action::Replace => ReplaceOrder::DeleteFirst,
         Some(spared) if spared.object => ReplaceOrder::LeaveOld,
         _ if graph.renewed[index] => ReplaceOrder::CreateFirst,

@@ -3,7 +3,7 @@
 use super::Entries;
 use crate::graph::ResourceGraph;
 use crate::options::Options;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_model::record::CarriedWrites;
 use pravo_model::{Address, Mode, Revision};
 use std::collections::BTreeMap;
@@ -21,14 +21,14 @@ pub(in crate::planner) struct Expected {
 
 pub(super) fn list(
     resources: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
     entries: &Entries,
     carried: &CarriedWrites,
 ) -> Expected {
     let graph = &resources.graph;
     let revision = |index: Option<usize>, address: &Address| {
-        let record = findings.records.of(index, address);
+        let record = results.records.of(index, address);
         let stored = record.filter(|_| !carried.imports.contains_key(address));
         (
             address.clone(),
@@ -36,7 +36,7 @@ pub(super) fn list(
         )
     };
 
-    let mut is_named = read_nodes(resources, findings, entries);
+    let mut is_named = read_nodes(resources, results, entries);
     let read = Vec::from_iter((0..is_named.len()).filter(|index| is_named[*index]));
     for index in entries.indexes.iter().flatten() {
         is_named[*index] = true;
@@ -47,7 +47,7 @@ pub(super) fn list(
 
     let mut input_digests = BTreeMap::new();
     if options.save && resources.conventions.carries_writes {
-        let records = read.iter().filter_map(|index| findings.records.at(*index));
+        let records = read.iter().filter_map(|index| results.records.at(*index));
         let objects = records.filter(|it| it.mode == Mode::Managed);
         input_digests.extend(objects.map(|it| (it.addr.clone(), it.object_digest())));
     }
@@ -67,14 +67,14 @@ pub(super) fn list(
 }
 
 /// Returns, for each node, true if a change depends on it and the apply does not lock it.
-fn read_nodes(resources: &ResourceGraph, findings: &PlanResults, entries: &Entries) -> Vec<bool> {
+fn read_nodes(resources: &ResourceGraph, results: &PlanResults, entries: &Entries) -> Vec<bool> {
     let changes = || entries.indexed().filter(|(_, it)| !it.is_mere_refresh());
 
     let mut readers = Vec::new();
     for (index, change) in changes() {
         if change.removed {
             // A resource that has left a container is deleted because of the nodes that decide it.
-            let deciders = findings.deciders.around(change.address.as_str()).flatten();
+            let deciders = results.deciders.around(change.address.as_str()).flatten();
             readers.extend(deciders.filter_map(|node| resources.index(node)));
         } else {
             readers.extend(index);

@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use crate::node::instance::is_configurable;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_model::{Mode, Record};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Change, Reason};
@@ -14,13 +14,13 @@ const MIN_EXPLAINED: usize = 5;
 /// Warns that an edit of a provider's configuration can't be seen in records of Terraform's file.
 pub(super) fn unseen_providers(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     changes: &[Change],
 ) -> Option<String> {
     let mut unread = changes
         .iter()
-        .filter(|it| it.reasons.contains(&Reason::MatchesTfstate) && !findings.is_read(&it.address))
-        .filter_map(|it| findings.records.get(&it.address));
+        .filter(|it| it.reasons.contains(&Reason::MatchesTfstate) && !results.is_read(&it.address))
+        .filter_map(|it| results.records.get(&it.address));
 
     unread
         .any(|it| it.extras.provider_config.digest.is_none() && is_configurable(graph, it))
@@ -35,14 +35,14 @@ pub(super) fn unseen_providers(
 /// Names the causes if most resources were refreshed although no edit of their own asked for it.
 pub(super) fn wide_refresh(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     apply_follows: bool,
 ) -> Option<String> {
-    let records = findings.records.indexed().map(|(_, it)| &it.value);
+    let records = results.records.indexed().map(|(_, it)| &it.value);
     let resources = Vec::from_iter(records.filter(|it| it.mode == Mode::Managed));
 
     let cause_of = |record: &&Record| {
-        let (read, _) = findings.reads.get(&record.addr)?;
+        let (read, _) = results.reads.get(&record.addr)?;
         let origin = &record.origin;
         let version = graph.version(&origin.provider);
         let provider = graph.spelling.provider(&origin.provider_key);

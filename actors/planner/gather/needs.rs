@@ -3,7 +3,7 @@
 use super::PlannedWork;
 use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_model::Address;
 use pravo_plan::ReplaceOrder;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 /// part.
 pub(super) fn find(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     work: &PlannedWork,
 ) -> BTreeMap<Address, Vec<Address>> {
     let mut needs = BTreeMap::<Address, Vec<Address>>::new();
@@ -47,7 +47,7 @@ pub(super) fn find(
         }
     }
 
-    for (forgotten, successor) in &findings.protection_successors {
+    for (forgotten, successor) in &results.protection_successors {
         add(forgotten, successor);
     }
     // These destroy an object that its users have to leave first.
@@ -56,7 +56,7 @@ pub(super) fn find(
     });
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
     let changes: HashMap<_, _> = work.changes.iter().map(|c| (&c.address, c)).collect();
-    let records = &findings.records;
+    let records = &results.records;
     let users = work
         .changes
         .iter()
@@ -70,7 +70,7 @@ pub(super) fn find(
             add(&change.address, awaited);
         }
         if change.removed {
-            let deciders = findings.deciders.around(change.address.as_str());
+            let deciders = results.deciders.around(change.address.as_str());
             deciders
                 .flatten()
                 .for_each(|node| add(&change.address, node));

@@ -6,7 +6,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::options::Options;
 use crate::planner::context::RunContext;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use pravo_model::{Address, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
@@ -27,19 +27,19 @@ struct Differences {
 /// Returns the changes, and the outputs that are held because they wait for an undecided part.
 pub(in crate::planner) async fn find(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
 ) -> Result<(OutputChanges, Vec<Address>), RunError> {
     let graph = &context.graph;
-    let mut found = compare(context, findings, options).await?;
+    let mut found = compare(context, results, options).await?;
     let held = if options.destroys() {
         Vec::new()
     } else {
-        hold(graph, findings, &mut found.changes)
+        hold(graph, results, &mut found.changes)
     };
 
     let outputs = OutputChanges {
-        facts: facts(graph, findings, &found.changes, &held, found.types),
+        facts: facts(graph, results, &found.changes, &held, found.types),
         changed: found.changes,
         marked: found.marked,
         typed: found.typed,
@@ -50,15 +50,15 @@ pub(in crate::planner) async fn find(
 /// Compares the recorded outputs with those that the plan leads to.
 async fn compare(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
 ) -> Result<Differences, RunError> {
     let graph = &context.graph;
-    let recorded = recorded_outputs(findings.outputs.as_ref())?;
+    let recorded = recorded_outputs(results.outputs.as_ref())?;
 
     // A partial plan changes only the outputs that follow from its part.
     let branch = options.branch.as_deref();
-    let is_partial = !findings.left_out.is_empty() || branch.is_some();
+    let is_partial = !results.left_out.is_empty() || branch.is_some();
     let mut wanted = if is_partial {
         recorded.clone()
     } else {
@@ -70,7 +70,7 @@ async fn compare(
             if output
                 .dependencies
                 .iter()
-                .any(|it| findings.gone.contains_key(it))
+                .any(|it| results.gone.contains_key(it))
             {
                 wanted.remove(output.address.as_str());
             }
@@ -87,8 +87,8 @@ async fn compare(
     let mut selected = BTreeSet::new();
     for (index, output) in graph.outputs.iter().enumerate() {
         let is_selected = match branch {
-            Some(branch) => is_of_branch(output, branch, graph, findings),
-            None => !reads_left_out(output, findings),
+            Some(branch) => is_of_branch(output, branch, graph, results),
+            None => !reads_left_out(output, results),
         };
         if !is_selected {
             continue;
@@ -115,7 +115,7 @@ async fn compare(
 
     // Nobody has edited such an output, so it is no change. A take-over can only guess the marks.
     let mut changes = output_changes(&recorded, &wanted);
-    let is_guessed = || findings.records.indexed().any(|(_, it)| it.is_taken_over());
+    let is_guessed = || results.records.indexed().any(|(_, it)| it.is_taken_over());
     let mut marked = Vec::new();
     for output in graph.outputs.iter().filter(|it| !it.sensitive) {
         let name = output.address.as_str();
@@ -154,25 +154,25 @@ fn is_of_branch(
     output: &OutputDecl,
     branch: &Branch,
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
 ) -> bool {
     let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
     branch.outputs.contains(output.address.as_str())
-        || read.any(|index| findings.entries.get(index).is_some())
+        || read.any(|index| results.entries.get(index).is_some())
 }
 
-fn reads_left_out(output: &OutputDecl, findings: &PlanResults) -> bool {
+fn reads_left_out(output: &OutputDecl, results: &PlanResults) -> bool {
     output
         .dependencies
         .iter()
-        .any(|it| findings.left_out.contains(it) && !findings.as_recorded.contains(it))
+        .any(|it| results.left_out.contains(it) && !results.as_recorded.contains(it))
 }
 
 /// Keeps the outputs that wait for an open container from being deleted, and returns those of them
 /// that are recorded, or declared and selected.
 fn hold(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     outputs: &mut BTreeMap<String, OutputChange>,
 ) -> Vec<Address> {
     let waiting = &graph.open.outputs;
@@ -187,7 +187,7 @@ fn hold(
     });
 
     for output in &graph.outputs {
-        if waiting.contains(output.address.as_str()) && !reads_left_out(output, findings) {
+        if waiting.contains(output.address.as_str()) && !reads_left_out(output, results) {
             held.insert(output.address.clone());
         }
     }
@@ -197,13 +197,13 @@ fn hold(
 /// Describes the outputs that are changed or held.
 fn facts(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     changed: &BTreeMap<String, OutputChange>,
     held: &[Address],
     types: BTreeMap<String, Type>,
 ) -> OutputFacts {
     let mut facts = OutputFacts {
-        are_recorded: findings.outputs.is_some(),
+        are_recorded: results.outputs.is_some(),
         held: held.iter().map(|name| (name.to_string(), false)).collect(),
         dependencies: BTreeMap::new(),
         types,

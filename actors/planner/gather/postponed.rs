@@ -5,7 +5,7 @@ use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::graph::{ResourceGraph, open};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
 use pravo_plan::DeferredWork;
@@ -14,14 +14,14 @@ use std::collections::BTreeSet;
 
 pub(super) async fn find(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
     held_outputs: Vec<Address>,
 ) -> Result<DeferredWork, RunError> {
     let graph = &context.graph;
-    let held_nodes = findings.held.difference(&findings.left_out).cloned();
+    let held_nodes = results.held.difference(&results.left_out).cloned();
     let held: Vec<Address> = held_nodes.chain(held_outputs).collect();
-    let containers = open_containers(graph, findings, options, &held);
+    let containers = open_containers(graph, results, options, &held);
 
     Ok(DeferredWork {
         open: containers
@@ -31,24 +31,24 @@ pub(super) async fn find(
         undecided: graph.open.paths(),
         held,
         awaiting_provider: match options.goal {
-            RunGoal::Match => awaiting_provider(context, findings).await?,
+            RunGoal::Match => awaiting_provider(context, results).await?,
             _ => Vec::new(),
         },
-        left_out: findings.left_out.iter().cloned().collect(),
+        left_out: results.left_out.iter().cloned().collect(),
     })
 }
 
 /// Returns the undecided parts that may have work for the next plan.
 pub(super) fn open_containers<'a>(
     graph: &'a ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
     held: &[Address],
 ) -> Vec<&'a OpenContainer> {
     if options.destroys() {
         return Vec::new();
     }
-    graph.open.with_work(&findings.left_out, held)
+    graph.open.with_work(&results.left_out, held)
 }
 
 /// Returns the unchanged resources whose provider is configured from values that only the apply
@@ -56,18 +56,18 @@ pub(super) fn open_containers<'a>(
 /// is configured from, as a namespace goes with its cluster.
 async fn awaiting_provider(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
 ) -> Result<Vec<Address>, RunError> {
     let graph = &context.graph;
     let is_pending = |index: &usize| {
-        findings
+        results
             .entries
             .get(*index)
             .is_some_and(|it| it.is_pending())
     };
     let is_reached = graph
         .graph
-        .reachable(findings.entries.indexes().filter(is_pending));
+        .reachable(results.entries.indexes().filter(is_pending));
 
     let may_await_root = context.evaluator.ask(HasPlannedOutputs).await?;
     let mut unknown = BTreeSet::new();
@@ -92,10 +92,10 @@ async fn awaiting_provider(
         let address = &node.decl.address;
         if node.decl.mode == Mode::Managed
             && unknown.contains(node.decl.resource_type.provider_key.as_str())
-            && findings.records.at(index).is_some()
+            && results.records.at(index).is_some()
             && !is_pending(&index)
-            && !findings.held.contains(address)
-            && !findings.left_out.contains(address)
+            && !results.held.contains(address)
+            && !results.left_out.contains(address)
         {
             awaiting.push(address.clone());
         }

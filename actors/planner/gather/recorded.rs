@@ -1,7 +1,7 @@
 //! The edges that the state records. Most are the declared ones, so only the others are collected.
 
 use crate::graph::ResourceGraph;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use crate::record_index::RecordIndex;
 use pravo_model::{Address, Groups};
 use pravo_plan::Change;
@@ -21,10 +21,10 @@ pub(super) struct RecordedEdges<'a> {
 }
 
 impl<'a> RecordedEdges<'a> {
-    pub(super) fn new(graph: &'a ResourceGraph, findings: &'a PlanResults) -> Self {
-        let records = &findings.records;
+    pub(super) fn new(graph: &'a ResourceGraph, results: &'a PlanResults) -> Self {
+        let records = &results.records;
         // A node with a missing record or other dependencies is always dirty.
-        let mut indexes = findings
+        let mut indexes = results
             .dirty
             .clone()
             .unwrap_or_else(|| (0..graph.nodes.len()).collect());

@@ -4,23 +4,23 @@
 //! apply locked such a record and raised its revision, no two pull requests could both be applied.
 
 use super::Entries;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use crate::writes::UnwrittenChanges;
 use pravo_model::{Mode, Record};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, PlannedState, Reason};
 
 /// Marks their entries as mere refreshes, and lets the plan carry their records as accepted.
-pub(super) fn mark(unwritten: &UnwrittenChanges, findings: &PlanResults, entries: &mut Entries) {
+pub(super) fn mark(unwritten: &UnwrittenChanges, results: &PlanResults, entries: &mut Entries) {
     for (change, state) in entries.changes.iter_mut().zip(&entries.planned_states) {
         // A plan that was saved while the object was gone would create it, so that has to be stale.
         let is_back = matches!(
-            findings.reads.get(&change.address),
+            results.reads.get(&change.address),
             Some((_, ReadResult::Back))
         );
         if has_only_drifted(change)
             && !is_back
-            && let Some(record) = findings.records.get(&change.address)
+            && let Some(record) = results.records.get(&change.address)
             && is_otherwise_current(record, change, state)
         {
             let mut accepted = record.value.clone();

@@ -3,8 +3,8 @@
 mod namesakes;
 
 use super::Entries;
-use crate::graph::{DeclaredGraph, ResourceGraph};
-use crate::planner::findings::PlanResults;
+use crate::graph::{GraphNode, ResourceGraph};
+use crate::planner::results::PlanResults;
 use pravo_model::{Address, Spelling};
 use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{ObjectChange, ObjectSpec, Successor, successors};
@@ -18,7 +18,7 @@ const MAX_NAMED: usize = 5;
 /// would keep.
 pub(super) fn note(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     entries: &mut Entries,
 ) -> Vec<String> {
     if !entries.changes.iter().any(Change::destroys_object) {
@@ -27,7 +27,7 @@ pub(super) fn note(
     let changes = entries.indexed().zip(&entries.planned_states);
     let changes = changes.map(|((index, change), planned_states)| ObjectChange {
         address: &change.address,
-        old: old(findings, index, change),
+        old: old(results, index, change),
         new: index.and_then(|index| new(&graph.nodes[index], planned_states, change)),
     });
     let mut successors = successors(changes.enumerate());
@@ -57,7 +57,7 @@ pub(super) fn note(
     let unsure = unsure.filter(|pair| !taken.contains(pair.1));
     let unsure: Vec<Pair<'_>> = unsure.collect();
     let named: Vec<Pair<'_>> = named.iter().map(pair).collect();
-    let moves = || Moves::new(findings, changes);
+    let moves = || Moves::new(results, changes);
     let warnings = [
         renamed(&sure, "has the configuration of", moves, &graph.spelling),
         renamed(&named, "is the same thing as", moves, &graph.spelling),
@@ -92,11 +92,11 @@ fn makes(change: &Change) -> bool {
 
 /// Describes the object that a change destroys: its provider, type and configuration.
 fn old<'a>(
-    findings: &'a PlanResults,
+    results: &'a PlanResults,
     index: Option<usize>,
     change: &Change,
 ) -> Option<ObjectSpec<'a>> {
-    let record = findings.records.of(index, &change.address);
+    let record = results.records.of(index, &change.address);
     let record = record.filter(|_| change.destroys_object())?;
     // A record without a hash comes from an apply that did not finish.
     (!record.config_hash.is_empty()).then_some(ObjectSpec {
@@ -108,7 +108,7 @@ fn old<'a>(
 
 /// Describes the object that a change makes, where its configuration is wholly known.
 fn new<'a>(
-    node: &'a DeclaredGraph,
+    node: &'a GraphNode,
     planned_states: &'a PlannedState,
     change: &Change,
 ) -> Option<ObjectSpec<'a>> {
@@ -129,13 +129,13 @@ struct Moves<'a> {
 }
 
 impl<'a> Moves<'a> {
-    fn new(findings: &'a PlanResults, changes: &'a [Change]) -> Self {
+    fn new(results: &'a PlanResults, changes: &'a [Change]) -> Self {
         let with = |action: Action| {
             let found = changes.iter().filter(move |change| change.action == action);
             found.map(|change| (&change.address, change.type_name.as_str()))
         };
         Self {
-            recorded: findings
+            recorded: results
                 .records
                 .sorted()
                 .map(|stored| &stored.addr)

@@ -5,7 +5,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
-use crate::planner::findings::PlanResults;
+use crate::planner::results::PlanResults;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
 use pravo_plan::{Change, DeferredWork, Refresh, Summary};
@@ -20,7 +20,7 @@ const NOTABLE_AGE: Duration = Duration::from_secs(3600);
 
 pub(super) fn count(
     context: &RunContext,
-    findings: &PlanResults,
+    results: &PlanResults,
     work: &PlannedWork,
     in_flight: usize,
     input: &Options,
@@ -35,7 +35,7 @@ pub(super) fn count(
         in_flight,
         blast_radius: work.blast_radius,
         open: !work.postponed.open.is_empty(),
-        left: left(graph, findings, input, &work.postponed),
+        left: left(graph, results, input, &work.postponed),
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == RunGoal::RefreshOnly,
         lacks_refresh_age: graph.conventions.hides_default_age
@@ -55,15 +55,15 @@ pub(super) fn count(
     let mut undeclared = 0;
     let mut oldest = Duration::ZERO;
 
-    for (index, record) in findings.records.indexed() {
+    for (index, record) in results.records.indexed() {
         undeclared += usize::from(index.is_none());
         let managed = record.mode == Mode::Managed;
         summary.resources += usize::from(managed);
-        if findings.imported.contains(&record.addr) {
+        if results.imported.contains(&record.addr) {
             summary.imported += 1;
             continue;
         }
-        if let Some((_, found)) = findings.reads.get(&record.addr) {
+        if let Some((_, found)) = results.reads.get(&record.addr) {
             summary.refreshed += 1;
             summary.resources_read += usize::from(managed);
             let marked = managed
@@ -76,12 +76,12 @@ pub(super) fn count(
         }
 
         let age = index.map_or(&graph.default_age, |index| &graph.nodes[index].age);
-        if age.is_older(record.refreshed_at, findings.now) {
+        if age.is_older(record.refreshed_at, results.now) {
             summary.not_read += 1;
             if let Some(read_at) = record.refreshed_at
                 && managed
             {
-                oldest = oldest.max(findings.now.since(read_at));
+                oldest = oldest.max(results.now.since(read_at));
             }
         } else {
             summary.within_refresh_age += 1;
@@ -95,16 +95,16 @@ pub(super) fn count(
     }
 
     summary.total = if input.destroys() {
-        findings.records.indexed().count()
+        results.records.indexed().count()
     } else {
         graph.nodes.len() + undeclared
     };
     let is_counted =
-        |address: &&Address| !input.destroys() || findings.records.get(address).is_some();
-    summary.left_out = findings.unselected().filter(is_counted).count();
+        |address: &&Address| !input.destroys() || results.records.get(address).is_some();
+    summary.left_out = results.unselected().filter(is_counted).count();
     let awaiting = work.postponed.awaiting_provider.iter();
     let unplanned = awaiting.filter(|address| !work.expected.expects.contains_key(*address));
-    summary.held = findings.held.difference(&findings.left_out).count() + unplanned.count();
+    summary.held = results.held.difference(&results.left_out).count() + unplanned.count();
     let selected = summary
         .total
         .saturating_sub(summary.left_out + summary.held);
@@ -114,10 +114,10 @@ pub(super) fn count(
 }
 
 /// Returns the number of resources that the changes reach or read, if the plan has read the others
-/// too. The findings must still have their entries.
+/// too. The results must still have their entries.
 pub(super) fn scoped_reads(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
 ) -> Option<usize> {
     if options.refresh != Refresh::Expired
@@ -127,23 +127,22 @@ pub(super) fn scoped_reads(
     }
 
     let is_change = |index: &usize| {
-        findings
+        results
             .entries
             .get(*index)
             .is_some_and(|it| it.is_pending())
     };
-    let changed = findings.entries.indexes().filter(is_change);
+    let changed = results.entries.indexes().filter(is_change);
     let mut read =
         BTreeSet::from_iter(changed.flat_map(|index| graph.inputs(index).chain([index])));
-    let is_due = |index: &usize| {
-        graph.nodes[*index].own_age && findings.is_read(graph.graph.address(*index))
-    };
+    let is_due =
+        |index: &usize| graph.nodes[*index].own_age && results.is_read(graph.graph.address(*index));
     read.extend((0..graph.nodes.len()).filter(is_due));
 
     let declared = read
         .into_iter()
-        .filter_map(|index| findings.records.at(index));
-    let records = declared.chain(findings.records.undeclared());
+        .filter_map(|index| results.records.at(index));
+    let records = declared.chain(results.records.undeclared());
     Some(
         records
             .filter(|record| record.mode == Mode::Managed)
@@ -154,12 +153,12 @@ pub(super) fn scoped_reads(
 /// Names the work that is left for the next apply: what is held, and the other open containers.
 fn left(
     graph: &ResourceGraph,
-    findings: &PlanResults,
+    results: &PlanResults,
     options: &Options,
     work: &DeferredWork,
 ) -> Vec<String> {
     let spelling = &graph.spelling;
-    let containers = postponed::open_containers(graph, findings, options, &work.held);
+    let containers = postponed::open_containers(graph, results, options, &work.held);
     let held = &[&work.held[..], &work.awaiting_provider].concat();
 
     let around: BTreeSet<&str> = held.iter().flat_map(|at| prefixes(at.as_str())).collect();

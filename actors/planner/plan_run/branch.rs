@@ -25,7 +25,7 @@ impl PlanRun<'_> {
         let starts = BTreeSet::from_iter(starts.filter(|node| !is_foreign(node)));
         let near = starts
             .iter()
-            .flat_map(|node| self.findings.deciders.near(node));
+            .flat_map(|node| self.results.deciders.near(node));
         let deciders = BTreeSet::from_iter(near.flatten());
 
         let needed_by = reversed(&needs);
@@ -35,7 +35,7 @@ impl PlanRun<'_> {
 
         // A record can stand in for the node of another branch, unless it is gone or has to decide.
         let inputs = chosen.iter().filter_map(|node| all.get(*node)).flatten();
-        let missing = inputs.filter(|node| self.findings.records.get(node).is_none());
+        let missing = inputs.filter(|node| self.results.records.get(node).is_none());
         let needed = missing.chain(deciders).chain(&self.options.replace);
         self.refuse_conflicts(branch, needed.filter(|node| is_foreign(node)).collect())?;
 
@@ -51,9 +51,9 @@ impl PlanRun<'_> {
         let mut conflicts = self.reached_foreign(branch, plan).await?;
 
         let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
-        let uses = self.findings.records.uses();
+        let uses = self.results.records.uses();
         let users = uses.users_of(destroyed.map(|it| &it.address));
-        let has_record = |node: &&Address| self.findings.records.get(node).is_some();
+        let has_record = |node: &&Address| self.results.records.get(node).is_some();
         let foreign = branch.foreign.keys().filter(has_record);
         conflicts.extend(foreign.filter(|node| users.contains(node)));
 
@@ -99,7 +99,7 @@ impl PlanRun<'_> {
         let nodes = Vec::from_iter(nodes);
         let records = nodes
             .iter()
-            .filter_map(|it| Some(&self.findings.records.get(it)?.value));
+            .filter_map(|it| Some(&self.results.records.get(it)?.value));
         Err(branch.conflict(&nodes, records))
     }
 }

@@ -22,8 +22,10 @@ struct Touched<'a> {
 impl PlanRun<'_> {
     /// Fails before planning if a newer job has already started.
     pub(super) fn refuse_if_superseded(&self) -> Result<(), RunError> {
-        match self.context.rank() {
-            Some(rank) if !rank.trunk.allows_older => rank.refuse_if_superseded(&self.newest),
+        match self.context.job_order() {
+            Some(job_order) if !job_order.trunk.allows_older => {
+                job_order.refuse_if_superseded(&self.newest)
+            }
             _ => Ok(()),
         }
     }
@@ -31,7 +33,7 @@ impl PlanRun<'_> {
     /// Fails unless the plan is what a queue of the skipped commits would do. Returns warnings.
     pub(super) fn check_skipped(&self, plan: &Plan) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
-        let warnings = graph.check_skipped(plan, self.context.rank())?;
+        let warnings = graph.check_skipped(plan, self.context.job_order())?;
 
         // A job whose next plan may be refused must not supersede the jobs that it skips.
         if self
@@ -85,28 +87,29 @@ impl PlanRun<'_> {
             is_selected: !is_whole && self.options.branch.is_none(),
             ..self.seen_alone()
         };
-        let Some(rank) = self
+        let Some(job_order) = self
             .context
-            .rank()
+            .job_order()
             .filter(|_| self.options.goal != RunGoal::Drift)
         else {
             return (alone, Vec::new());
         };
 
-        let is_settled = self.is_read_in_order && rank.is_marked(&self.newest);
-        let is_of_job = self.options.apply_follows || rank.trunk.is_unattended || rank.has_number();
-        let may_compare = is_of_job && is_ranked(rank.holder);
+        let is_settled = self.is_read_in_order && job_order.is_marked(&self.newest);
+        let is_of_job =
+            self.options.apply_follows || job_order.trunk.is_unattended || job_order.has_number();
+        let may_compare = is_of_job && is_ranked(job_order.holder);
         let digest = (is_whole && (self.options.save || may_compare && !is_settled)).then(|| {
-            let records = self.findings.records.sorted().map(|stored| &stored.value);
+            let records = self.results.records.sorted().map(|stored| &stored.value);
             others::digest(
                 &work.changes,
                 records,
-                self.findings.outputs.as_ref(),
+                self.results.outputs.as_ref(),
                 self.options.take_over.is_some(),
             )
         });
 
-        let (undone, warnings) = self.undone_work(rank, work);
+        let (undone, warnings) = self.undone_work(job_order, work);
         let seen = ObservedJobs {
             newest: self.newest.clone(),
             digest,
@@ -124,19 +127,23 @@ impl PlanRun<'_> {
     }
 
     /// Returns a sentence on the newer work for which an apply is refused, and the warnings.
-    fn undone_work(&self, rank: JobOrder<'_>, own: &PlannedWork) -> (Option<String>, Vec<String>) {
+    fn undone_work(
+        &self,
+        job_order: JobOrder<'_>,
+        own: &PlannedWork,
+    ) -> (Option<String>, Vec<String>) {
         let spelling = &self.context.graph.spelling;
         let mut undone = None;
         let mut warnings = Vec::new();
-        for (relation, work) in self.work_of_others(rank, own) {
+        for (relation, work) in self.work_of_others(job_order, own) {
             match relation {
                 CommitRelation::Newer => {
                     undone = Some(work.sentence("which is newer than this one", spelling))
                 }
-                CommitRelation::Unrelated if !rank.has_number() => {
+                CommitRelation::Unrelated if !job_order.has_number() => {
                     warnings.push(work.sentence("which this checkout does not contain", spelling));
                 }
-                CommitRelation::Unknown if !rank.has_number() => {
+                CommitRelation::Unknown if !job_order.has_number() => {
                     warnings.push(work.sentence(
                         "and git can't tell if this checkout contains that",
                         spelling,
@@ -147,16 +154,20 @@ impl PlanRun<'_> {
         }
 
         let graph = &self.context.graph;
-        let has_edits =
-            match others::renewal(graph, &graph.fingerprint, &own.changes, &own.planned_states) {
-                Some(renewal) => others::exceeds(&own.changes, &renewal),
-                None => own.has_changes(),
-            };
+        let has_edits = match others::forced_changes(
+            graph,
+            &graph.fingerprint,
+            &own.changes,
+            &own.planned_states,
+        ) {
+            Some(forced_changes) => others::exceeds(&own.changes, &forced_changes),
+            None => own.has_changes(),
+        };
         if undone.is_none() && has_edits {
-            undone = rank.behind(&self.newest);
+            undone = job_order.behind(&self.newest);
         }
 
-        if !rank.refuses_older() {
+        if !job_order.refuses_older() {
             warnings.splice(..0, undone.take());
         }
         (undone, warnings)
@@ -164,17 +175,17 @@ impl PlanRun<'_> {
 
     fn work_of_others<'a>(
         &'a self,
-        rank: JobOrder<'_>,
+        job_order: JobOrder<'_>,
         own: &PlannedWork,
     ) -> BTreeMap<CommitRelation, Touched<'a>> {
         let changes = own.changes.iter().filter(|it| it.needs_consent());
         let branch = self.options.branch.as_ref();
         let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
         let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
-        let records = nodes.filter_map(|it| self.findings.records.get(it));
+        let records = nodes.filter_map(|it| self.results.records.get(it));
         let stamped = records.filter_map(|it| Some((&it.addr, it.extras.commit.as_deref()?)));
         let stamped = Vec::from_iter(stamped);
-        let relations = rank.relations(stamped.iter().map(|(_, commit)| *commit).collect());
+        let relations = job_order.relations(stamped.iter().map(|(_, commit)| *commit).collect());
 
         let mut by_relation = BTreeMap::<CommitRelation, Touched<'_>>::new();
         for (node, commit) in stamped {

@@ -14,7 +14,7 @@ impl PlanRun<'_> {
         let nodes = match &self.options.branch {
             // The records that a branch leaves out fit its text, except those of others.
             Some(branch) => graph.checked_nodes(branch.foreign.keys(), |_| false),
-            None => graph.checked_nodes([], |node| self.findings.left_out.contains(node)),
+            None => graph.checked_nodes([], |node| self.results.left_out.contains(node)),
         };
         let Some(nodes) = nodes else {
             return Ok(Vec::new());
@@ -30,20 +30,20 @@ impl PlanRun<'_> {
     /// Fails unless a plain evaluation agrees with each delete of an undeclared resource, and with
     /// the configuration of each replacement.
     pub(super) async fn confirm_destruction(&self) -> Result<(), RunError> {
-        let findings = &self.findings;
+        let results = &self.results;
         let is_resource = |address: &&Address| {
-            let record = findings.records.get(address);
+            let record = results.records.get(address);
             record.is_some_and(|record| record.mode == Mode::Managed)
         };
         let replaced = |index: usize| {
-            let entry = findings.entries.get(index)?;
+            let entry = results.entries.get(index)?;
             let hash = entry.planned_state.config_hash.as_deref();
             let hash = hash.filter(|_| entry.action == Action::Replace)?;
             Some((index, Some(hash.to_owned())))
         };
         let claims = ResultsToVerify {
-            absent: findings.gone.keys().filter(is_resource).cloned().collect(),
-            hashes: findings.entries.indexes().filter_map(replaced).collect(),
+            absent: results.gone.keys().filter(is_resource).cloned().collect(),
+            hashes: results.entries.indexes().filter_map(replaced).collect(),
             ..ResultsToVerify::default()
         };
         if claims.absent.is_empty() && claims.hashes.is_empty() {
@@ -93,8 +93,8 @@ impl PlanRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
-    let text = match objection {
+fn line((address, refusal): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
+    let text = match refusal {
         VerifyMismatch::Declared => "destroyed, but a plain evaluation declares it",
         VerifyMismatch::MayBeDeclared => "destroyed, but an undecided condition may declare it",
         VerifyMismatch::Unproven => {

@@ -3,8 +3,8 @@
 use super::{LAST, PlanRun};
 use crate::node::instance::{instance_of_deposed, missing};
 use crate::node::plan::Entry;
-use crate::planner::findings::ForgottenObjects;
 use crate::planner::gate::{DestroyGate, advice};
+use crate::planner::results::ForgottenObjects;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Record};
@@ -15,15 +15,15 @@ use std::collections::BTreeSet;
 impl PlanRun<'_> {
     /// Returns the gate of a plan that removes these records.
     pub(super) fn gate(&self, going: BTreeSet<Address>) -> DestroyGate {
-        let records = self.findings.records.clone();
+        let records = self.results.records.clone();
         DestroyGate::new(&self.context.graph, records, self.options.destroys(), going)
     }
 
     /// Notes which old objects are spared, and which must not be destroyed.
     pub(super) async fn guard_old_objects(&mut self, gate: &DestroyGate) {
-        let records = self.findings.records.clone();
-        for index in Vec::from_iter(self.findings.entries.indexes()) {
-            let (Some(record), Some(entry)) = (records.at(index), self.findings.entries.get(index))
+        let records = self.results.records.clone();
+        for index in Vec::from_iter(self.results.entries.indexes()) {
+            let (Some(record), Some(entry)) = (records.at(index), self.results.entries.get(index))
             else {
                 continue;
             };
@@ -36,7 +36,7 @@ impl PlanRun<'_> {
             self.warn_of_twins(gate, record);
         }
         let is_deleted = |entry: &Entry| entry.action == Action::Delete || entry.gone;
-        let deleted = self.findings.gone.iter();
+        let deleted = self.results.gone.iter();
         let deleted = deleted.filter(|(_, entry)| is_deleted(entry));
         for record in Vec::from_iter(deleted.filter_map(|(address, _)| records.get(address))) {
             self.guard_deposed(gate, record).await;
@@ -69,15 +69,15 @@ impl PlanRun<'_> {
                 DestroyDecision::Destroy => self.check_instance_of_deposed(record, old).await,
                 DestroyDecision::Leave(why) => {
                     self.spared(record).deposed.push(old.key.clone());
-                    let why = self.context.graph.objection_text(address, &why);
+                    let why = self.context.graph.refusal_text(address, &why);
                     let text = format!(
                         "{}: a deposed object is forgotten, because {why}",
                         self.spell(address)
                     );
-                    self.findings.warn(address, text);
+                    self.results.warn(address, text);
                 }
                 DestroyDecision::Refuse(why) => {
-                    let reason = self.context.graph.objection_text(address, &why);
+                    let reason = self.context.graph.refusal_text(address, &why);
                     let mut error = Diagnostic::error(format!(
                         "{}: a deposed object would be destroyed, but {reason}",
                         self.spell(address)
@@ -110,7 +110,7 @@ impl PlanRun<'_> {
         record: &Record,
         why: &DestroyRefusal,
     ) -> Result<(), RunError> {
-        let (graph, records) = (&self.context.graph, self.findings.records.clone());
+        let (graph, records) = (&self.context.graph, self.results.records.clone());
         let recorded_lifecycle = graph.recorded_lifecycle(graph.index(&record.addr), record);
         let DestroyRefusal::AlsoHeld(successor) = why else {
             return Ok(());
@@ -142,49 +142,49 @@ impl PlanRun<'_> {
             protected.recorded_lifecycle()
         };
         let reason = Reason::LifecycleChanged(was, now);
-        match self.findings.entries.remove(index) {
+        match self.results.entries.remove(index) {
             Some(mut entry) => {
                 let is_lifecycle = |it: &Reason| matches!(it, Reason::LifecycleChanged(..));
                 entry.reasons.retain(|other| !is_lifecycle(other));
                 entry.reasons.push(reason);
                 entry.reasons.sort();
-                self.findings.entries.insert(index, entry);
+                self.results.entries.insert(index, entry);
             }
-            None => self.findings.rewrite(graph, index, vec![reason])?,
+            None => self.results.rewrite(graph, index, vec![reason])?,
         }
-        let successors = &mut self.findings.protection_successors;
+        let successors = &mut self.results.protection_successors;
         successors.push((record.addr.clone(), successor.clone()));
         Ok(())
     }
 
     pub(super) fn spared(&mut self, record: &Record) -> &mut ForgottenObjects {
-        self.findings.spared.entry(record.addr.clone()).or_default()
+        self.results.spared.entry(record.addr.clone()).or_default()
     }
 
     /// Warns of what the heading of a forgotten record does not say.
     pub(super) fn warn_of_forgotten(&mut self, record: &Record, why: &DestroyRefusal) {
         let address = &record.addr;
         if let DestroyRefusal::AlsoHeld(_) = why {
-            let why = self.context.graph.objection_text(address, why);
+            let why = self.context.graph.refusal_text(address, why);
             let text = format!(
                 "{} is forgotten and not destroyed, because {why}",
                 self.spell(address)
             );
-            self.findings.warn(address, text);
+            self.results.warn(address, text);
         }
         if let Some(commit) = self.context.graph.forgotten_by(record) {
             let text = format!(
                 "{} is forgotten, as the skipped commit {commit} says",
                 self.spell(address)
             );
-            self.findings.warn(address, text);
+            self.results.warn(address, text);
         }
         if !record.extras.deposed.is_empty() {
             let text = format!(
                 "{}: its deposed objects are forgotten with it",
                 self.spell(address)
             );
-            self.findings.warn(address, text);
+            self.results.warn(address, text);
         }
     }
 
@@ -194,7 +194,7 @@ impl PlanRun<'_> {
             return;
         }
         let twins = gate.twins(record).map(|twin| &twin.addr);
-        for twin in Vec::from_iter(twins.filter(|at| !self.findings.gone.contains_key(*at))) {
+        for twin in Vec::from_iter(twins.filter(|at| !self.results.gone.contains_key(*at))) {
             let (one, other) = (twin.min(&record.addr), twin.max(&record.addr));
             let text = format!(
                 "{} and {} are the same object, so a change of one changes the other; remove one \
@@ -203,7 +203,7 @@ impl PlanRun<'_> {
                 self.spell(other),
                 self.context.graph.conventions.syntax.noun()
             );
-            self.findings.warn(&record.addr, text);
+            self.results.warn(&record.addr, text);
         }
     }
 
@@ -222,7 +222,7 @@ impl PlanRun<'_> {
             Some(_) => "-replace names it".to_owned(),
             None => "the last apply did not finish it".to_owned(),
         };
-        let reason = self.context.graph.objection_text(address, why);
+        let reason = self.context.graph.refusal_text(address, why);
         let mut error = Diagnostic::error(format!(
             "{}: would be replaced, as {because}, but {reason}",
             self.spell(address)

@@ -12,7 +12,7 @@ impl PlanRun<'_> {
         let graph = &self.context.graph;
         let mut postponed = Vec::new();
         loop {
-            self.findings.hold_undeclared(graph);
+            self.results.hold_undeclared(graph);
             let blocked = self.blocked_replacements();
             if blocked.is_empty() {
                 break;
@@ -24,14 +24,14 @@ impl PlanRun<'_> {
                      object, so it waits too",
                     graph.spell(address)
                 );
-                self.findings.warn(address, text);
+                self.results.warn(address, text);
             }
 
             let is_below = graph.graph.reachable(blocked.iter().copied());
             let below = Vec::from_iter((0..is_below.len()).filter(|index| is_below[*index]));
-            self.findings.forget(graph, &below);
+            self.results.forget(graph, &below);
             let addresses = below.iter().map(|index| graph.graph.address(*index));
-            self.findings.held.extend(addresses.cloned());
+            self.results.held.extend(addresses.cloned());
             postponed.extend(blocked);
         }
 
@@ -46,17 +46,17 @@ impl PlanRun<'_> {
     fn blocked_replacements(&self) -> Vec<usize> {
         let graph = &self.context.graph;
         let destroys_first = |index: &usize| {
-            let entry = self.findings.entries.get(*index);
+            let entry = self.results.entries.get(*index);
             entry.is_some_and(|entry| entry.action == Action::Replace) && !graph.renewed[*index]
         };
-        let used = self.findings.used_by_held.iter();
+        let used = self.results.used_by_held.iter();
         let mut blocked = Vec::from_iter(
             used.filter_map(|node| graph.index(node))
                 .filter(destroys_first),
         );
 
         if !blocked.is_empty() {
-            let deciders = self.findings.deciders.all();
+            let deciders = self.results.deciders.all();
             let decides = graph
                 .graph
                 .needed(deciders.filter_map(|node| graph.index(node)));

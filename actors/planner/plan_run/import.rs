@@ -1,7 +1,7 @@
 //! Imports one object for `pravo import`, and plans what would happen to it next.
 
 use super::PlanRun;
-use crate::evaluator::state::PassInputs;
+use crate::evaluator::state::VisitTask;
 use crate::evaluator::{Configure, EvaluateConfig, Load};
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::plan::{self, PlanGoal, PlannedNode};
@@ -85,7 +85,7 @@ impl PlanRun<'_> {
             Some(index) if graph.nodes[index].decl.mode == Mode::Data => {
                 "is a data source; only resources are imported".to_owned()
             }
-            Some(_) if self.findings.records.get(address).is_some() => format!(
+            Some(_) if self.results.records.get(address).is_some() => format!(
                 "is recorded already; if it is to be another object, run {} first",
                 graph.command(&format!("state rm {}", graph.spelling.argument(address)))
             ),
@@ -102,7 +102,7 @@ impl PlanRun<'_> {
         &mut self,
         index: usize,
         asked: &ImportObject,
-    ) -> Result<PassInputs, RunError> {
+    ) -> Result<VisitTask, RunError> {
         let graph = Arc::clone(&self.context.graph);
         let node = &graph.nodes[index];
         let keys = [node.decl.resource_type.provider_key.to_string()].into();
@@ -121,7 +121,7 @@ impl PlanRun<'_> {
                 .await??
         };
         let key = node.decl.resource_type.provider_key.clone();
-        Ok(PassInputs {
+        Ok(VisitTask {
             config,
             hash: None,
             causes: vec![Reason::New],
@@ -154,13 +154,13 @@ impl PlanRun<'_> {
             .node_input(index)
             .work(&self.context.nodes, PlanGoal::Declared(Box::new(task)));
         let mut report = plan::run(&self.context.nodes, work).await;
-        self.findings.note_read(&report);
+        self.results.note_read(&report);
         let written = report.written.take();
-        let (gate, records) = (self.gate(BTreeSet::new()), self.findings.records.clone());
+        let (gate, records) = (self.gate(BTreeSet::new()), self.results.records.clone());
         if let Some(record) = records.at(index) {
-            self.findings.warnings.remove(&asked.address);
+            self.results.warnings.remove(&asked.address);
             self.warn_of_twins(&gate, record);
-            for text in self.findings.warnings.values().flatten() {
+            for text in self.results.warnings.values().flatten() {
                 let (addr, diagnostic) = (None, Diagnostic::warning(text));
                 self.context
                     .progress
@@ -178,9 +178,9 @@ impl PlanRun<'_> {
             Err(error) => Err(error),
             Ok(PlannedNode::Same { .. }) => Ok(None),
             Ok(PlannedNode::Entry(entry)) => {
-                let (change, _) = gather::declared_change(&graph, &self.findings, index, *entry);
+                let (change, _) = gather::declared_change(&graph, &self.results, index, *entry);
                 let mut changes = [change];
-                gather::mark(self.context, &self.findings.records, &mut changes).await?;
+                gather::mark(self.context, &self.results.records, &mut changes).await?;
                 let [change] = changes;
                 Ok(Some(Box::new(change)))
             }

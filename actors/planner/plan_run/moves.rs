@@ -92,9 +92,9 @@ impl PlanRun<'_> {
         if !older.is_empty() || !unwritten.may_write(&self.context.locker, first).await {
             let moves =
                 MoveBatch::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
-            let records = self.findings.records.all();
+            let records = self.results.records.all();
             let records = self.context.nodes.unwritten.move_records(&moves, records);
-            self.findings.records = RecordIndex::new(&self.context.graph, records);
+            self.results.records = RecordIndex::new(&self.context.graph, records);
             return Ok(());
         }
 
@@ -105,11 +105,11 @@ impl PlanRun<'_> {
         });
         let moved = moved.await;
         moved.map_err(|_| RunError::failed("the transaction ended"))??;
-        self.findings.records = RecordIndex::new(
+        self.results.records = RecordIndex::new(
             &self.context.graph,
             self.context.locker.state().records().await?,
         );
-        self.findings.locks = self
+        self.results.locks = self
             .context
             .locker
             .lock_listing()
@@ -121,7 +121,7 @@ impl PlanRun<'_> {
 
     /// Returns the records that `$from` names, each with its new address.
     pub(super) fn moves(&self, is_wanted: impl Fn(usize) -> bool) -> Result<Vec<Move>, SpecErrors> {
-        let (graph, records) = (&self.context.graph, &self.findings.records);
+        let (graph, records) = (&self.context.graph, &self.results.records);
         let mut by_former = HashMap::new();
         for (_, record) in records.indexed() {
             by_former.extend(record.extras.moved_from.iter().map(|from| (from, record)));
@@ -162,7 +162,7 @@ impl PlanRun<'_> {
     /// Deals with each `$from` that names a record although its own address is taken. That is an
     /// error, unless the old address may just have been used again after the move.
     pub(super) fn check_occupied(&mut self, moves: &[Move]) -> Result<(), SpecErrors> {
-        let (graph, records) = (&self.context.graph, self.findings.records.clone());
+        let (graph, records) = (&self.context.graph, self.results.records.clone());
         let leaving: HashSet<&Address> = moves.iter().map(|(from, _)| &from.addr).collect();
         let arriving: HashMap<_, _> = moves.iter().map(|(from, to)| (to, from)).collect();
         let named = |index: usize| {
@@ -200,7 +200,7 @@ impl PlanRun<'_> {
                 _ => {
                     let origin = graph.spelling.part_of(to, Term::Move);
                     let text = format!("{origin}: {both}; remove the line if the move is done");
-                    self.findings.warn(to, text);
+                    self.results.warn(to, text);
                     continue;
                 }
             };

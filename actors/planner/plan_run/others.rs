@@ -42,56 +42,56 @@ impl PlanRun<'_> {
             if missing.is_empty() {
                 continue;
             }
-            let Some(renewal) = self.context.locker.renewal_of(&apply).await? else {
+            let Some(forced_changes) = self.context.locker.renewal_of(&apply).await? else {
                 continue;
             };
 
             let needed_by = reversed(&self.needs());
             let mut below = closure(missing, &needed_by);
             below.retain(|node| !node.is_group());
-            if !self.has_own_work(&below, &renewal) {
+            if !self.has_own_work(&below, &forced_changes) {
                 let graph = &self.context.graph;
                 let indexes = Vec::from_iter(below.iter().filter_map(|node| graph.index(node)));
-                self.findings.forget(graph, &indexes);
-                self.findings.left_out.extend(below.into_iter().cloned());
+                self.results.forget(graph, &indexes);
+                self.results.left_out.extend(below.into_iter().cloned());
             }
         }
         Ok(())
     }
 
     /// Returns true if this plan may change these nodes beyond what the running `-replace` does.
-    fn has_own_work(&self, nodes: &BTreeSet<&Address>, renewal: &ForcedChanges) -> bool {
+    fn has_own_work(&self, nodes: &BTreeSet<&Address>, forced_changes: &ForcedChanges) -> bool {
         let graph = &self.context.graph;
         let is_own = |node: &&Address| {
             let Some(entry) = self.entry_of(node) else {
-                return graph.index(node).is_none() && !self.findings.left_out.contains(*node);
+                return graph.index(node).is_none() && !self.results.left_out.contains(*node);
             };
             let hash = entry.planned_state.config_hash.as_deref();
-            let is_edited = renewal
+            let is_edited = forced_changes
                 .replaced
                 .get(*node)
                 .is_some_and(|it| hash != Some(it));
             let is_requested = self.requests.get(*node);
             let is_requested =
                 is_requested.is_some_and(|it| it.contains(&Reason::ReplacementRequested));
-            is_edited || is_requested || !renewal.covers(node, &graph.fingerprint)
+            is_edited || is_requested || !forced_changes.covers(node, &graph.fingerprint)
         };
 
         let mut read = graph.outputs.iter().flat_map(|it| it.dependencies.iter());
         let may_hide_output =
-            renewal.fingerprint != graph.fingerprint && read.any(|it| nodes.contains(it));
+            forced_changes.fingerprint != graph.fingerprint && read.any(|it| nodes.contains(it));
         may_hide_output || nodes.iter().any(is_own)
     }
 
     fn entry_of(&self, node: &Address) -> Option<&Entry> {
-        self.findings.entries.get(self.context.graph.index(node)?)
+        self.results.entries.get(self.context.graph.index(node)?)
     }
 
     /// Returns the running applies of older jobs, if this job plans again after them.
     pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
-        match self.context.rank() {
-            Some(rank) if rank.applies_in_parts(self.options.lock_timeout) => {
-                rank.split_older(self.running.clone()).0
+        match self.context.job_order() {
+            Some(job_order) if job_order.applies_in_parts(self.options.lock_timeout) => {
+                job_order.split_older(self.running.clone()).0
             }
             _ => Vec::new(),
         }
@@ -132,11 +132,14 @@ impl PlanRun<'_> {
         }
         let in_flight = all.iter().flat_map(|apply| self.unfinished(apply)).count();
 
-        let rank = self.context.rank().filter(|_| self.options.apply_follows);
-        let applies_in_parts =
-            rank.is_some_and(|rank| rank.applies_in_parts(self.options.lock_timeout));
-        let (older, rest) = match rank {
-            Some(rank) => rank.split_older(all),
+        let job_order = self
+            .context
+            .job_order()
+            .filter(|_| self.options.apply_follows);
+        let applies_in_parts = job_order
+            .is_some_and(|job_order| job_order.applies_in_parts(self.options.lock_timeout));
+        let (older, rest) = match job_order {
+            Some(job_order) => job_order.split_older(all),
             None => (Vec::new(), all),
         };
         ConcurrentApplies {
@@ -156,8 +159,8 @@ impl PlanRun<'_> {
         running: ConcurrentApplies,
         plan: &Plan,
     ) -> Result<Vec<String>, RunError> {
-        if let Some(rank) = self.context.rank() {
-            self.refuse_beside(rank, &running.older).await?;
+        if let Some(job_order) = self.context.job_order() {
+            self.refuse_beside(job_order, &running.older).await?;
         }
         Ok(self.warnings_of(&[running.rest, running.older].concat(), plan))
     }
@@ -165,7 +168,7 @@ impl PlanRun<'_> {
     /// Returns the nodes whose results an apply has not recorded yet.
     fn unfinished<'a>(&self, apply: &'a RunningApply) -> impl Iterator<Item = &'a Address> {
         apply.nodes.iter().filter(|node| {
-            let record = self.findings.records.get(node);
+            let record = self.results.records.get(node);
             record.is_none_or(|it| it.txn.as_ref() != Some(&apply.txn))
         })
     }
@@ -174,21 +177,21 @@ impl PlanRun<'_> {
     /// so that the next plan succeeds.
     async fn refuse_beside(
         &self,
-        rank: JobOrder<'_>,
+        job_order: JobOrder<'_>,
         older: &[RunningApply],
     ) -> Result<(), RunError> {
         let fingerprint = &self.context.graph.fingerprint;
         for apply in older {
-            let renewal = self.context.locker.renewal_of(apply).await?;
+            let forced_changes = self.context.locker.renewal_of(apply).await?;
             let is_renewed = |node| {
-                renewal
+                forced_changes
                     .as_ref()
                     .is_some_and(|it| it.covers(node, fingerprint))
             };
 
             // A job with `-sequence` is also responsible for the outputs, which an apply writes
             // last.
-            if !rank.has_number() && self.unfinished(apply).all(is_renewed) {
+            if !job_order.has_number() && self.unfinished(apply).all(is_renewed) {
                 continue;
             }
 

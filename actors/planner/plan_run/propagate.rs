@@ -75,7 +75,7 @@ impl PlanRun<'_> {
             candidates = graph.sorted.clone();
             candidates.retain(|index| scope[*index] && is_outdated[*index]);
             self.errors.retain(|(index, _)| !is_outdated[*index]);
-            self.findings.forget(graph, &candidates);
+            self.results.forget(graph, &candidates);
         }
     }
 
@@ -94,20 +94,20 @@ impl PlanRun<'_> {
         // The oldest records are read first.
         if self.options.refresh == Refresh::Expired {
             dirty.sort_by_cached_key(|(index, _)| {
-                let record = self.findings.records.get(graph.graph.address(*index));
+                let record = self.results.records.get(graph.graph.address(*index));
                 record.and_then(|record| record.refreshed_at)
             });
         }
 
-        // The findings keep the first answer. A node that is left out may have changed too.
-        if self.findings.dirty.is_none() {
+        // The results keep the first answer. A node that is left out may have changed too.
+        if self.results.dirty.is_none() {
             let left_out = self
-                .findings
+                .results
                 .left_out
                 .iter()
                 .filter_map(|address| graph.index(address));
             let all = dirty.iter().map(|(index, _)| *index).chain(left_out);
-            self.findings.dirty = Some(all.collect());
+            self.results.dirty = Some(all.collect());
         }
         Ok(dirty)
     }
@@ -115,7 +115,7 @@ impl PlanRun<'_> {
     /// Returns true if `-only` or `-except` keeps a node out of the plan.
     pub(super) fn is_left_out(&self, index: usize) -> bool {
         let address = self.context.graph.graph.address(index);
-        self.findings.left_out.contains(address)
+        self.results.left_out.contains(address)
     }
 
     /// Runs one pass to its end. Returns the dependencies that were not as recorded.
@@ -142,17 +142,17 @@ impl PlanRun<'_> {
             match self.active.next_report().await? {
                 (Role::Visit(index), report) => {
                     self.pass_on(propagation, index, &report.outcome, scope);
-                    let relies_on_inputs = self.take_finding(index, report.finding)?;
+                    let relies_on_inputs = self.take_outcome(index, report.visit_outcome)?;
                     if relies_on_inputs {
                         queue.add_inputs(graph.inputs(index));
                     }
                 }
                 (Role::Input(index), report) => {
                     let is_planned =
-                        matches!(&report.finding, VisitOutcome::Asked(it) if it.planned);
-                    self.take_answer(index, report.finding);
+                        matches!(&report.visit_outcome, VisitOutcome::Asked(it) if it.planned);
+                    self.take_answer(index, report.visit_outcome);
 
-                    let read = self.findings.reads.get(graph.graph.address(index));
+                    let read = self.results.reads.get(graph.graph.address(index));
                     if is_planned || read.is_some_and(|(_, found)| found.is_news()) {
                         drifted.push(index);
                     }
@@ -224,8 +224,8 @@ impl PlanRun<'_> {
     async fn start_waiting(&mut self, queue: &mut Queue) {
         while self.active.has_capacity() && !self.context.cancellation.is_set() {
             if let Some(index) = queue.inputs.pop_front() {
-                if let Some(aim) = self.read_of_input(index).await {
-                    let work = self.node_input(index).work(&self.context.nodes, aim);
+                if let Some(goal) = self.read_of_input(index).await {
+                    let work = self.node_input(index).work(&self.context.nodes, goal);
                     self.active.plan_record(Role::Input(index), Box::new(work));
                 }
             } else if let Some(index) = queue.next_visit() {
@@ -241,12 +241,12 @@ impl PlanRun<'_> {
     async fn read_of_input(&self, index: usize) -> Option<PlanGoal> {
         let node = &self.context.graph.nodes[index];
         let address = &node.decl.address;
-        if node.decl.mode == Mode::Data || self.findings.is_read(address) {
+        if node.decl.mode == Mode::Data || self.results.is_read(address) {
             return None;
         }
 
         // Without a cause, the record is recent enough.
-        let look = RefreshInputs {
+        let refresh_inputs = RefreshInputs {
             refresh: self.options.refresh,
             age: &node.age,
             own_age: node.own_age,
@@ -254,7 +254,11 @@ impl PlanRun<'_> {
             lock: None,
             provider_config: None,
         };
-        read_cause(self.findings.records.at(index)?, &look, self.findings.now)?;
+        read_cause(
+            self.results.records.at(index)?,
+            &refresh_inputs,
+            self.results.now,
+        )?;
 
         // A provider that can't be configured is no error here, since its node is not planned.
         let key = &node.decl.resource_type.provider_key;
@@ -266,7 +270,7 @@ impl PlanRun<'_> {
 
         match self.context.evaluator.ask(Configure(key.to_string())).await {
             Ok(Ok(provider)) if !provider.is_known() => None,
-            Ok(Ok(provider)) if self.findings.held.contains(address) => {
+            Ok(Ok(provider)) if self.results.held.contains(address) => {
                 Some(PlanGoal::Read(provider))
             }
             Ok(Ok(provider)) => Some(PlanGoal::Input(provider)),
@@ -275,26 +279,30 @@ impl PlanRun<'_> {
     }
 
     /// Notes what a node found. Returns true if its plan relies on the records of its dependencies.
-    fn take_finding(&mut self, index: usize, finding: VisitOutcome) -> Result<bool, RunError> {
+    fn take_outcome(
+        &mut self,
+        index: usize,
+        visit_outcome: VisitOutcome,
+    ) -> Result<bool, RunError> {
         let graph = &self.context.graph;
         let decl = &graph.nodes[index].decl;
-        let relies_on_inputs = match &finding {
+        let relies_on_inputs = match &visit_outcome {
             VisitOutcome::Asked(report) => report.planned,
             other => matches!(other, VisitOutcome::Decided(NodeDecision::Deferred { .. })),
         };
 
-        match finding {
+        match visit_outcome {
             VisitOutcome::Decided(NodeDecision::Held) => {
-                self.findings.held.insert(decl.address.clone());
+                self.results.held.insert(decl.address.clone());
             }
             VisitOutcome::Decided(NodeDecision::Rewrite(causes)) => {
-                self.findings.rewrite(graph, index, causes)?
+                self.results.rewrite(graph, index, causes)?
             }
             VisitOutcome::Decided(NodeDecision::Answered { hash, answer }) => {
-                self.findings.answered(graph, index, hash, answer)
+                self.results.answered(graph, index, hash, answer)
             }
             VisitOutcome::Decided(NodeDecision::Deferred { planned, causes }) => {
-                self.findings.deferred(graph, index, planned, causes)
+                self.results.deferred(graph, index, planned, causes)
             }
             other => {
                 if let Some((address, planned)) = self.take_answer(index, other) {
@@ -310,7 +318,7 @@ impl PlanRun<'_> {
         let entry = match planned {
             PlannedNode::Entry(entry) => entry,
             PlannedNode::Same { reasons, .. } => {
-                self.findings.same.insert(index, reasons);
+                self.results.same.insert(index, reasons);
                 return;
             }
         };
@@ -323,7 +331,7 @@ impl PlanRun<'_> {
             self.answers
                 .insert(address, (hash.to_string(), Arc::clone(&state.planned)));
         }
-        self.findings.entries.insert(index, entry);
+        self.results.entries.insert(index, entry);
     }
 }
 

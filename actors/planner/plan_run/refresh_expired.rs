@@ -59,10 +59,10 @@ impl PlanRun<'_> {
                 report.changed.len()
             )
         };
-        let mut warnings = gather::warnings(&self.findings);
+        let mut warnings = gather::warnings(&self.results);
         warnings.extend(gather::under_other_config(
             &self.context.graph,
-            &self.findings,
+            &self.results,
         ));
         warnings.extend(self.log(report.as_ref().map(summary)).await);
         Ok((report?, warnings))
@@ -70,7 +70,7 @@ impl PlanRun<'_> {
 
     /// Reports the records that a read has marked, in this run or an earlier one.
     pub(super) fn marks(&self, due: usize) -> DriftReport {
-        let (records, reads) = (&self.findings.records, &self.findings.reads);
+        let (records, reads) = (&self.results.records, &self.results.reads);
         let resources = Vec::from_iter(
             records
                 .sorted()
@@ -109,8 +109,8 @@ impl PlanRun<'_> {
             .evaluator
             .ask(Load(self.evaluator_input()))
             .await?;
-        gather::stopped_creates(self.context, &mut self.findings).await;
-        let records = self.findings.records.clone();
+        gather::stopped_creates(self.context, &mut self.results).await;
+        let records = self.results.records.clone();
         let mut due: Vec<_> = records
             .sorted()
             .filter(|stored| stored.mode == Mode::Managed)
@@ -119,11 +119,11 @@ impl PlanRun<'_> {
             self.context
                 .graph
                 .age_of(&stored.addr)
-                .is_older(stored.refreshed_at, self.findings.now)
+                .is_older(stored.refreshed_at, self.results.now)
         });
         due.sort_by_key(|stored| stored.refreshed_at);
         self.read_all(due.iter().take(limit).copied()).await?;
-        Ok(self.marks(due.len() - self.findings.reads.len()))
+        Ok(self.marks(due.len() - self.results.reads.len()))
     }
 
     /// Reads records from their providers, and plans nothing.
@@ -172,10 +172,10 @@ impl PlanRun<'_> {
                 .nodes
                 .providers
                 .of_instance(&provider, &stored.origin.provider),
-            aim: PlanGoal::Read(provider),
+            goal: PlanGoal::Read(provider),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
-            now: self.findings.now,
+            now: self.results.now,
         })
     }
 }

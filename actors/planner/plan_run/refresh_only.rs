@@ -15,10 +15,9 @@ impl PlanRun<'_> {
         let load = Load(self.evaluator_input());
         self.context.evaluator.ask(load).await?;
 
-        let records = self.findings.records.clone();
+        let records = self.results.records.clone();
         let mut selected = Vec::from_iter(records.sorted());
-        selected
-            .retain(|it| it.mode == Mode::Managed && !self.findings.left_out.contains(&it.addr));
+        selected.retain(|it| it.mode == Mode::Managed && !self.results.left_out.contains(&it.addr));
         self.read_all(selected.into_iter()).await?;
 
         self.leave_resources_as_recorded();
@@ -27,7 +26,7 @@ impl PlanRun<'_> {
         self.fail_on_node_errors()?;
 
         let mut drift = self.unaccepted_drift()?;
-        gather::mark(self.context, &self.findings.records, &mut drift).await?;
+        gather::mark(self.context, &self.results.records, &mut drift).await?;
 
         let mut warnings = self.context.graph.warnings.clone();
         warnings.extend(drift.iter().map(|it| {
@@ -45,7 +44,7 @@ impl PlanRun<'_> {
         let work = self.gather_work(drift, warnings).await?;
         Ok(work.into_plan(
             self.context,
-            &self.findings,
+            &self.results,
             &self.options,
             deciding_values,
             self.seen_alone(),
@@ -58,8 +57,8 @@ impl PlanRun<'_> {
         let graph = &self.context.graph;
         let mut entries = Vec::new();
 
-        for record in self.findings.records.sorted() {
-            let Some((_, found)) = self.findings.reads.get(&record.addr) else {
+        for record in self.results.records.sorted() {
+            let Some((_, found)) = self.results.reads.get(&record.addr) else {
                 continue;
             };
             let is_new = found.is_drift() || record.gone || !record.extras.drifted_in.is_empty();
@@ -107,9 +106,9 @@ impl PlanRun<'_> {
     /// as it is, too.
     fn leave_resources_as_recorded(&mut self) {
         let graph = &self.context.graph;
-        let findings = &mut self.findings;
+        let results = &mut self.results;
         let is_managed = |index: &usize| graph.nodes[*index].decl.mode == Mode::Managed;
-        let has_object = |index: &usize| findings.records.at(*index).is_some_and(|it| !it.gone);
+        let has_object = |index: &usize| results.records.at(*index).is_some_and(|it| !it.gone);
 
         let resources = (0..graph.nodes.len()).filter(is_managed);
         let is_unknown = graph
@@ -118,9 +117,9 @@ impl PlanRun<'_> {
         for (index, node) in graph.nodes.iter().enumerate() {
             let address = &node.decl.address;
             if is_unknown[index] && !(is_managed(&index) && has_object(&index)) {
-                findings.left_out.insert(address.clone());
-            } else if is_managed(&index) && findings.left_out.insert(address.clone()) {
-                findings.as_recorded.insert(address.clone());
+                results.left_out.insert(address.clone());
+            } else if is_managed(&index) && results.left_out.insert(address.clone()) {
+                results.as_recorded.insert(address.clone());
             }
         }
     }

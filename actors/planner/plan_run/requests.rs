@@ -52,7 +52,7 @@ impl PlanRun<'_> {
 
     fn check_replacement(&self, address: &Address, moves: &[Move]) -> Result<(), RunError> {
         let graph = &self.context.graph;
-        let is_recorded = self.findings.records.get(address).is_some()
+        let is_recorded = self.results.records.get(address).is_some()
             || moves.iter().any(|(_, to)| to == address);
         let problem = match graph
             .index(address)
@@ -93,7 +93,7 @@ impl PlanRun<'_> {
             .options
             .replace
             .iter()
-            .find(|address| self.findings.held.contains(*address))
+            .find(|address| self.results.held.contains(*address))
         {
             None => Ok(()),
             Some(address) => Err(RunError::failed(format!(

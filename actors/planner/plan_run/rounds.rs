@@ -52,7 +52,7 @@ impl PlanRun<'_> {
     /// Returns the planned values that a saved plan needs to find the same nodes again.
     pub(super) fn deciding_values(&self) -> BTreeMap<Address, DecidingValue> {
         let value = |index: usize| {
-            let object = self.findings.entries.get(index)?.after.as_deref()?;
+            let object = self.results.entries.get(index)?.after.as_deref()?;
             let decl = &self.context.graph.nodes[index].decl;
             let value = DecidingValue {
                 mode: decl.mode,
@@ -71,9 +71,9 @@ impl PlanRun<'_> {
     async fn next_round(&mut self, round: usize) -> Result<Option<Vec<bool>>, RunError> {
         self.undo_unconfirmed().await?;
         let graph = Arc::clone(&self.context.graph);
-        self.findings.deciders.add(&graph.open.containers);
+        self.results.deciders.add(&graph.open.containers);
         self.select()?;
-        let deciders = self.findings.deciders.all();
+        let deciders = self.results.deciders.all();
         let needed = graph
             .graph
             .needed(deciders.filter_map(|node| graph.index(node)));
@@ -89,13 +89,13 @@ impl PlanRun<'_> {
     async fn start_over(&mut self) -> Result<(), RunError> {
         let discovered = self.context.evaluator.ask(StartOver).await??;
         self.errors.clear();
-        self.findings.deciders = Default::default();
+        self.results.deciders = Default::default();
         self.continue_with(discovered);
         Ok(())
     }
 
     fn continue_with(&mut self, DiscoveredNodes { graph, planned }: DiscoveredNodes) {
-        self.findings.renumber(&graph, &planned);
+        self.results.renumber(&graph, &planned);
         self.answered = planned.iter().map(Option::is_some).collect();
         self.context.nodes.ephemerals.renumber(&graph);
         self.context.graph.replace(graph);

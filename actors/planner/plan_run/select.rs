@@ -31,7 +31,7 @@ impl PlanRun<'_> {
             let below = needs
                 .keys()
                 .filter(|node| !node.is_group() && node.is_in(name.as_str()));
-            let containers: Vec<_> = self.findings.deciders.near(name).collect();
+            let containers: Vec<_> = self.results.deciders.near(name).collect();
             let has_nodes = |path: &Address| needs.keys().any(|it| it.is_in(path.as_str()));
             if containers.is_empty()
                 && below.clone().next().is_none()
@@ -103,14 +103,14 @@ impl PlanRun<'_> {
                 self.spell(address)
             )));
         }
-        self.findings.left_out = left_out;
+        self.results.left_out = left_out;
         Ok(())
     }
 
     /// Returns every node, record and group, each with those that have to be planned together with
     /// it.
     pub(super) fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
-        let (graph, records) = (&self.context.graph, &self.findings.records);
+        let (graph, records) = (&self.context.graph, &self.results.records);
         let destroy = self.options.destroys();
         let mut needs = BTreeMap::<Address, Vec<Address>>::new();
         let mut add = |node: &Address, needed: &[Address]| {
@@ -164,7 +164,7 @@ impl PlanRun<'_> {
                 // Only the import shows whether it is the same object.
                 let importing = importing.get(record.origin.type_name.as_str());
                 add(&record.addr, importing.map_or(&[], Vec::as_slice));
-                let around = self.findings.deciders.around(record.addr.as_str());
+                let around = self.results.deciders.around(record.addr.as_str());
                 around.for_each(|deciders| add(&record.addr, deciders));
             }
         }
@@ -174,11 +174,11 @@ impl PlanRun<'_> {
     /// Fails if the plan makes an object that may be the very one of a record whose delete is left
     /// out. That delete would destroy the new object later.
     pub(super) fn refuse_split_namesakes(&self, plan: &Plan) -> Result<(), RunError> {
-        let (graph, findings) = (&self.context.graph, &self.findings);
-        let going = findings.records.undeclared();
+        let (graph, results) = (&self.context.graph, &self.results);
+        let going = results.records.undeclared();
         let mut names = BTreeMap::new();
         let mut by_type = BTreeMap::new();
-        for record in going.filter(|record| findings.left_out.contains(&record.addr)) {
+        for record in going.filter(|record| results.left_out.contains(&record.addr)) {
             let name = graph.type_of(record).and_then(|typed| {
                 let object = typed.object(record).ok()?;
                 let attributes = NameAttributes::of(&typed.block, &object)?;
@@ -218,15 +218,15 @@ impl PlanRun<'_> {
             return Ok(());
         }
 
-        let mut groups = self.findings.records.groups();
+        let mut groups = self.results.records.groups();
         for members in groups.values_mut() {
             members.retain(|member| ending.contains(member));
         }
 
-        let left_out = self.findings.left_out.iter();
-        for user in left_out.filter_map(|address| self.findings.records.get(address)) {
+        let left_out = self.results.left_out.iter();
+        for user in left_out.filter_map(|address| self.results.records.get(address)) {
             if let Some(used) = self
-                .findings
+                .results
                 .records
                 .used_by(user)
                 .into_iter()

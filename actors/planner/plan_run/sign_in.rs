@@ -3,7 +3,7 @@
 //! Such a data source often gives a short-lived token, so its record is of no use.
 
 use super::PlanRun;
-use crate::evaluator::state::{PassInputs, PublishedValue};
+use crate::evaluator::state::{PublishedValue, VisitTask};
 use crate::evaluator::{Configure, EvaluateConfig, Restore};
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::plan::{self, PlanGoal, PlannedNode};
@@ -33,7 +33,7 @@ impl PlanRun<'_> {
                     "{} could not be read again: {error}",
                     graph.spell(&decl.address)
                 );
-                self.findings.warn(&decl.address, text);
+                self.results.warn(&decl.address, text);
             }
         }
     }
@@ -55,7 +55,7 @@ impl PlanRun<'_> {
         if !config.is_wholly_known() || !provider.is_known() {
             return Ok(());
         }
-        let task = PassInputs {
+        let task = VisitTask {
             hash: hash::config_hash(&config, &node.typed.block, &node.ignored).ok(),
             config,
             causes: Vec::new(),
@@ -72,7 +72,7 @@ impl PlanRun<'_> {
             .node_input(index)
             .work(&context.nodes, PlanGoal::Declared(Box::new(task)));
         let report = plan::run(&context.nodes, work).await;
-        self.findings.note_read(&report);
+        self.results.note_read(&report);
         let answer = match report.result? {
             PlannedNode::Same { news, .. } => news,
             PlannedNode::Entry(entry) => entry.after,

@@ -46,7 +46,7 @@ impl PlanRun<'_> {
     /// Returns true if the plan reads a node whatever it finds in the others.
     fn will_be_read(&self, index: usize) -> bool {
         let graph = &self.context.graph;
-        let (node, record) = (&graph.nodes[index], self.findings.records.at(index));
+        let (node, record) = (&graph.nodes[index], self.results.records.at(index));
         if *node.age != Age::Always || self.is_left_out(index) || graph.open.holds(index) {
             return false;
         }

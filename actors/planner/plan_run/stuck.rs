@@ -12,16 +12,16 @@ impl PlanRun<'_> {
     /// Fails if such a container may declare a recorded resource or output. Returns warnings about
     /// the others.
     pub(super) fn check_stuck_containers(&self) -> Result<Vec<String>, RunError> {
-        let (graph, findings) = (&self.context.graph, &self.findings);
+        let (graph, results) = (&self.context.graph, &self.results);
         if graph.open.stuck.is_empty() {
             return Ok(Vec::new());
         }
-        let outputs = findings.outputs.iter().flat_map(|outputs| outputs.0.keys());
+        let outputs = results.outputs.iter().flat_map(|outputs| outputs.0.keys());
         let is_declared = |name: &str| graph.outputs.iter().any(|o| o.address.as_str() == name);
         let outputs = outputs.map(String::as_str).filter(|at| !is_declared(at));
-        let records = findings.records.undeclared().map(|r| r.addr.as_str());
+        let records = results.records.undeclared().map(|r| r.addr.as_str());
         let undeclared = by_path(records.chain(outputs));
-        let all = by_path(findings.records.sorted().map(|r| r.addr.as_str()));
+        let all = by_path(results.records.sorted().map(|r| r.addr.as_str()));
         let (mut errors, mut warnings) = (SpecErrors::default(), Vec::new());
         for container in &graph.open.stuck {
             let Undecided::Stuck(obstacle) = &container.undecided else {

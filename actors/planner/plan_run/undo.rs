@@ -29,7 +29,7 @@ impl PlanRun<'_> {
                     self.spell(to),
                     self.spell(&record.addr)
                 );
-                self.findings.warn(to, text);
+                self.results.warn(to, text);
             }
             self.relocate(returns).await?;
             self.undo_imports().await?;
@@ -50,7 +50,7 @@ impl PlanRun<'_> {
     }
 
     fn returns(&self) -> Vec<Move> {
-        let (records, mut taken) = (&self.findings.records, HashSet::new());
+        let (records, mut taken) = (&self.results.records, HashSet::new());
         let mut returns = Vec::new();
         for (_, record) in records.indexed() {
             if let Some(home) = self.home_of(record)
@@ -65,7 +65,7 @@ impl PlanRun<'_> {
 
     /// Fails if an unconfirmed import has taken the address of a record that has to go back.
     fn refuse_blocked_returns(&self) -> Result<(), RunError> {
-        let records = &self.findings.records;
+        let records = &self.results.records;
         for (_, record) in records.indexed() {
             let other = self.home_of(record).and_then(|home| records.get(home));
             let is_blocking = |it: &Record| it.extras.imported.is_some() && !is_copy(record, it);
@@ -89,7 +89,7 @@ impl PlanRun<'_> {
     /// Removes the records that a plan imported for a resource that has no `$import` in this text.
     /// One that no resource claims stays, and the plan shows that it is forgotten.
     async fn undo_imports(&mut self) -> Result<(), RunError> {
-        let (graph, records) = (&self.context.graph, self.findings.records.clone());
+        let (graph, records) = (&self.context.graph, self.results.records.clone());
         let planned = records.indexed().filter(|(_, record)| {
             record.extras.is_planned_import && record.extras.imported.is_some()
         });
@@ -129,10 +129,10 @@ impl PlanRun<'_> {
                 syntax.noun(),
                 syntax.word(Term::Import)
             );
-            self.findings.warn(&record.addr, text);
+            self.results.warn(&record.addr, text);
             remaining.remove(&record.addr);
         }
-        self.findings.records = RecordIndex::new(graph, remaining);
+        self.results.records = RecordIndex::new(graph, remaining);
         Ok(())
     }
 }

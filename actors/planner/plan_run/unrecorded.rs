@@ -20,12 +20,8 @@ impl PlanRun<'_> {
         }
 
         // A new loop over an outdated list may have no instances, and so leave no trace at all.
-        let mut inputs = Vec::from_iter(
-            self.findings
-                .deciders
-                .all()
-                .filter_map(|it| graph.index(it)),
-        );
+        let mut inputs =
+            Vec::from_iter(self.results.deciders.all().filter_map(|it| graph.index(it)));
         inputs.retain(|it| graph.nodes[*it].decl.extras.has_unset_reads_in_loop);
 
         if !scope.contains(&false) {
@@ -37,19 +33,19 @@ impl PlanRun<'_> {
 
     /// An output counts as edited if it is new, or if no resource accounts for its new value.
     async fn inputs_of_edited_outputs(&self) -> Vec<usize> {
-        let (graph, findings) = (&self.context.graph, &self.findings);
+        let (graph, results) = (&self.context.graph, &self.results);
 
         // The same error comes again, and is reported, when the plan is put together.
-        let Ok((outputs, _)) = gather::outputs::find(self.context, findings, &self.options).await
+        let Ok((outputs, _)) = gather::outputs::find(self.context, results, &self.options).await
         else {
             return Vec::new();
         };
 
-        let has_removals = findings.records.undeclared().next().is_some();
+        let has_removals = results.records.undeclared().next().is_some();
         let has_changed = |address: &Address| {
-            let entry = graph.index(address).and_then(|it| findings.entries.get(it));
+            let entry = graph.index(address).and_then(|it| results.entries.get(it));
             entry.is_some_and(|it| it.action.is_change())
-                || findings
+                || results
                     .reads
                     .get(address)
                     .is_some_and(|(_, it)| it.is_news())

@@ -277,9 +277,9 @@ impl Command {
     fn plan_and_apply(&self) -> Result<Applied, RunError> {
         let (world, life) = (&self.world, Arc::clone(&self.life));
         let locker = world.locker_of(&life, Arc::new(self.process.clone()), self.holder.clone())?;
-        let reading = StateParts::for_plan(&self.options, &self.holder);
+        let state_parts = StateParts::for_plan(&self.options, &self.holder);
 
-        let loaded = World::load(&locker, reading)?;
+        let loaded = World::load(&locker, state_parts)?;
         let options = Options {
             skipped: self.skipped(&loaded).map(Arc::new),
             ..self.options.clone()
@@ -311,8 +311,8 @@ impl Command {
     /// Replays the commits since the last finished job.
     fn skipped(&self, loaded: &LoadedState) -> Option<SkippedEffects> {
         let trunk = self.options.trunk.as_ref()?;
-        let stretch = trunk.stretch(&self.holder, loaded.newest()?)?;
-        let finished = &stretch.finished;
+        let commit_range = trunk.commit_range(&self.holder, loaded.newest()?)?;
+        let finished = &commit_range.finished;
         let own = self.commits.len() - 1;
 
         let first = finished.commit.as_deref()?.parse::<usize>().unwrap();
@@ -331,7 +331,7 @@ impl Command {
         let mut replay = Replay::new(loaded, finished.commit.as_deref());
         let mut parents = Vec::new();
         let hashes = Vec::from_iter((first..own).map(hash_of));
-        let roles = stretch.roles(&Vec::from_iter(hashes.iter().map(String::as_str)));
+        let roles = commit_range.roles(&Vec::from_iter(hashes.iter().map(String::as_str)));
 
         let mut last = None;
         for (commit, role) in (first..own).zip(roles) {

@@ -182,7 +182,7 @@ pub(crate) struct Plan {
     pub(crate) include_skipped: bool,
     /// The output format.
     #[command(flatten)]
-    pub(crate) formatting: FormatFlags,
+    pub(crate) format_flags: FormatFlags,
 }
 
 /// Commands below `plan`.
@@ -202,7 +202,7 @@ pub(crate) enum StoredPlanCommand {
         id: String,
         /// The output format.
         #[command(flatten)]
-        formatting: FormatFlags,
+        format_flags: FormatFlags,
     },
     /// Sign a stored plan of a sealed state as approved
     #[command(after_help = "Example:\n  pravo plan approve plan-3fa9c1d2")]
@@ -260,7 +260,7 @@ pub(crate) struct Show {
     pub(crate) file: Option<PathBuf>,
     /// The output format.
     #[command(flatten)]
-    pub(crate) formatting: FormatFlags,
+    pub(crate) format_flags: FormatFlags,
 }
 
 /// Arguments of `view`.

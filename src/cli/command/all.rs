@@ -109,7 +109,7 @@ pub(super) fn plan(context: &Context, arguments: &args::Plan) -> Result<Code, Fa
 
     let report = roots.plan(&options)?.report();
     screen.previews(&report);
-    screen.document(&report, arguments.formatting);
+    screen.document(&report, arguments.format_flags);
     Ok(match Code::of(report.exit_code()) {
         Code::Done if arguments.detailed_exitcode && report.has_work() => Code::Changes,
         code => code,

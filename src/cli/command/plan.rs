@@ -65,7 +65,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
 
     if let Err(error) = planned.check() {
         // A reviewer wants to see a refused plan too.
-        if matches!(error, Error::Refused(_)) && arguments.formatting.format.is_some() {
+        if matches!(error, Error::Refused(_)) && arguments.format_flags.format.is_some() {
             context
                 .reporter
                 .plan(&context.project, planned.into_document());

@@ -14,14 +14,14 @@ use std::path::Path;
 pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Failure> {
     let project = &context.project;
     let Some(file) = &arguments.file else {
-        return state(context, project, arguments.formatting);
+        return state(context, project, arguments.format_flags);
     };
 
     let plan = match project.saved_plan(file) {
         Err(_) if context.global.is_terraform && is_state_file(file) => {
             let path = file.to_string_lossy().into_owned();
             let project = project.with_options(|options| options.state_file = Some(path));
-            return state(context, &project, arguments.formatting);
+            return state(context, &project, arguments.format_flags);
         }
         plan => plan?.into_document(),
     };
@@ -52,11 +52,11 @@ fn is_state_file(path: &Path) -> bool {
     document.is_ok_and(|it| it["version"].is_number() && it["serial"].is_number())
 }
 
-fn state(context: &Context, project: &Project, formatting: FormatFlags) -> Result<Code, Failure> {
+fn state(context: &Context, project: &Project, format_flags: FormatFlags) -> Result<Code, Failure> {
     let state = project.state()?;
-    match formatting.format {
+    match format_flags.format {
         None => {}
-        Some(Format::TerraformJson) if !formatting.redact => {
+        Some(Format::TerraformJson) if !format_flags.redact => {
             context
                 .reporter
                 .document(state.to_terraform_json_with_secrets()?);

@@ -15,7 +15,9 @@ pub(super) fn run(context: &Context, command: args::StoredPlanCommand) -> Result
     let plans = &context.project.stored_plans()?;
     match command {
         args::StoredPlanCommand::List { all } => list::run(context, plans, all)?,
-        args::StoredPlanCommand::Show { id, formatting } => show(context, plans, &id, &formatting)?,
+        args::StoredPlanCommand::Show { id, format_flags } => {
+            show(context, plans, &id, &format_flags)?
+        }
         args::StoredPlanCommand::Approve { id, withdraw } => {
             let plan = plans.find(&id)?;
             let id = plan.id();
@@ -48,11 +50,11 @@ fn show(
     context: &Context,
     plans: &StoredPlans,
     id: &str,
-    formatting: &args::FormatFlags,
+    format_flags: &args::FormatFlags,
 ) -> Result<(), Failure> {
     let plan = plans.find(id)?.review()?;
 
-    if formatting.format.is_none()
+    if format_flags.format.is_none()
         && let Some(review) = plan.review()
     {
         context.ui.say(&heading(review, plans.now()));

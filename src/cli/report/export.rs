@@ -10,15 +10,15 @@ use serde_json::Value;
 const MAX_BYTES: usize = 65_000;
 
 /// Prints nothing if no format is named.
-pub(super) fn print(ui: Ui, project: &Project, formatting: FormatFlags, plan: PlanDocument) {
+pub(super) fn print(ui: Ui, project: &Project, format_flags: FormatFlags, plan: PlanDocument) {
     let json = |document: Value| format!("{document:#}\n");
 
-    let text = match formatting.format {
-        Some(Format::Markdown) => markdown(ui, formatting, |limit| {
+    let text = match format_flags.format {
+        Some(Format::Markdown) => markdown(ui, format_flags, |limit| {
             plan.to_markdown(ui.text_options(), limit)
         }),
         Some(Format::Html) => pravo_view::export(project, plan),
-        Some(Format::TerraformJson) if formatting.redact => json(plan.to_terraform_json(project)),
+        Some(Format::TerraformJson) if format_flags.redact => json(plan.to_terraform_json(project)),
         Some(Format::TerraformJson) => json(plan.to_terraform_json_with_secrets(project)),
         None => return,
     };
@@ -28,10 +28,10 @@ pub(super) fn print(ui: Ui, project: &Project, formatting: FormatFlags, plan: Pl
 /// Renders Markdown within `-max-bytes`, and warns if that hides a destroy.
 pub(super) fn markdown(
     ui: Ui,
-    formatting: FormatFlags,
+    format_flags: FormatFlags,
     render: impl FnOnce(usize) -> Markdown,
 ) -> String {
-    let limit = formatting
+    let limit = format_flags
         .max_bytes
         .map_or(MAX_BYTES, |bytes| bytes as usize);
     let markdown = render(limit);

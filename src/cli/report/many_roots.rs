@@ -121,12 +121,12 @@ impl ManyRoots {
     }
 
     /// Prints the previews as the one document of the command, if the flags ask for one.
-    pub(crate) fn document(&self, report: &Report, formatting: FormatFlags) {
+    pub(crate) fn document(&self, report: &Report, format_flags: FormatFlags) {
         let ui = self.ui;
         if self.global.json {
             ui.result(&format!("{:#}\n", report.to_json()));
-        } else if formatting.format.is_some() {
-            ui.result(&export::markdown(ui, formatting, |limit| {
+        } else if format_flags.format.is_some() {
+            ui.result(&export::markdown(ui, format_flags, |limit| {
                 report.to_markdown(ui.text_options(), limit)
             }));
         }

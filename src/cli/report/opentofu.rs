@@ -22,7 +22,7 @@ use std::sync::{Mutex, PoisonError};
 pub(super) struct OpenTofu {
     ui: Ui,
     printer: Printer,
-    formatting: FormatFlags,
+    format_flags: FormatFlags,
     wants_json: bool,
     shows_secrets: bool,
     /// The diagnostics that are kept for the document, if the command prints one that takes them.
@@ -33,12 +33,12 @@ pub(super) struct OpenTofu {
 
 impl OpenTofu {
     pub(super) fn new(ui: Ui, global: &GlobalFlags, command: &Command) -> Self {
-        let formatting = command.formatting().copied().unwrap_or_default();
-        let prints_document = formatting.format == Some(Format::TerraformJson);
+        let format_flags = command.format_flags().copied().unwrap_or_default();
+        let prints_document = format_flags.format == Some(Format::TerraformJson);
         Self {
             ui,
             printer: Printer::new(ui),
-            formatting,
+            format_flags,
             wants_json: global.json,
             shows_secrets: global.folder.shows_secrets,
             kept: prints_document.then(Mutex::default),
@@ -110,15 +110,15 @@ impl Reporter for OpenTofu {
     }
 
     fn plan(&self, project: &Project, plan: PlanDocument) {
-        let redact = self.formatting.redact;
-        match self.formatting.format {
+        let redact = self.format_flags.redact;
+        match self.format_flags.format {
             Some(Format::TerraformJson) if redact => self.document(plan.to_terraform_json(project)),
             Some(Format::TerraformJson) => {
                 self.document(plan.to_terraform_json_with_secrets(project))
             }
             None if self.wants_json && redact => self.document(plan.to_json()),
             None if self.wants_json => self.document(plan.to_json_with_secrets()),
-            _ => export::print(self.ui, project, self.formatting, plan),
+            _ => export::print(self.ui, project, self.format_flags, plan),
         }
     }
 

@@ -14,15 +14,15 @@ use std::collections::BTreeMap;
 
 pub(super) struct TextReporter {
     ui: Ui,
-    formatting: FormatFlags,
+    format_flags: FormatFlags,
     printer: Printer,
 }
 
 impl TextReporter {
-    pub(super) fn new(ui: Ui, formatting: FormatFlags) -> Self {
+    pub(super) fn new(ui: Ui, format_flags: FormatFlags) -> Self {
         Self {
             ui,
-            formatting,
+            format_flags,
             printer: Printer::new(ui),
         }
     }
@@ -42,13 +42,13 @@ impl Reporter for TextReporter {
     }
 
     fn preview(&self, plan: &PlanDocument) {
-        if self.formatting.format.is_none() {
+        if self.format_flags.format.is_none() {
             self.ui.result(&plan.to_text(self.ui.text_options()));
         }
     }
 
     fn plan(&self, project: &Project, plan: PlanDocument) {
-        export::print(self.ui, project, self.formatting, plan);
+        export::print(self.ui, project, self.format_flags, plan);
     }
 
     fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {

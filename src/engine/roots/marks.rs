@@ -72,7 +72,7 @@ impl Previews<'_> {
     fn mark(&self, index: usize) -> Result<MarkOutcome, Error> {
         let context = &self.context_of(index);
         let preview = &self.all[index];
-        let (Some(root), Some(document)) = (&preview.markable, &preview.report.plan) else {
+        let (Some(root), Some(document)) = (&preview.mark_inputs, &preview.report.plan) else {
             return Ok(MarkOutcome::None);
         };
         let is_ranked = self.options.sequence.is_some() || context.holder().commit.is_some();
@@ -115,7 +115,7 @@ impl Previews<'_> {
         let context = &self.context_of(index);
         let preview = &self.all[index];
         let (Some(root), Some(document), Some(trunk)) = (
-            &preview.markable,
+            &preview.mark_inputs,
             &preview.report.plan,
             self.options.trunk(context),
         ) else {

@@ -40,7 +40,7 @@ pub struct Previews<'a> {
 pub(super) struct Preview {
     pub(super) report: RootReport,
     pub(super) reads: Reads,
-    pub(super) markable: Option<MarkInputs>,
+    pub(super) mark_inputs: Option<MarkInputs>,
     pub(super) past: RootHistory,
     objects: HandoverObjects,
 }
@@ -129,7 +129,7 @@ impl Roots {
         Preview {
             report: RootReport::blocked(self.members[index].root.clone()),
             reads: reads.clone(),
-            markable: None,
+            mark_inputs: None,
             past: RootHistory::default(),
             objects: HandoverObjects::default(),
         }

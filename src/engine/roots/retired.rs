@@ -27,8 +27,13 @@ impl Previews<'_> {
         let holder = context.holder();
         let own = holder.commit.as_ref().map(|it| it.hash.as_str());
         let plans = self.all.iter().flat_map(|it| &it.report.plan);
-        let marks =
-            plans.filter_map(|it| Some(trunk.stretch(&holder, &it.plan().seen.newest)?.finished));
+        let marks = plans.filter_map(|it| {
+            Some(
+                trunk
+                    .commit_range(&holder, &it.plan().seen.newest)?
+                    .finished,
+            )
+        });
         let marks = BTreeMap::from_iter(marks.filter_map(|it| Some((it.commit.clone()?, it))));
 
         for finished in marks.values() {

@@ -37,10 +37,10 @@ pub(super) fn replay(
     newest: &NewestJobMark,
 ) -> Result<Option<SkippedEffects>, Error> {
     let holder = start.context.holder();
-    let Some(stretch) = trunk.stretch(&holder, newest) else {
+    let Some(commit_range) = trunk.commit_range(&holder, newest) else {
         return Ok(None);
     };
-    let finished = &stretch.finished;
+    let finished = &commit_range.finished;
     let own = holder.commit.as_ref().map(|it| it.hash.as_str());
 
     // The states that other commits read are no inputs of this job.
@@ -58,9 +58,9 @@ pub(super) fn replay(
     let parents = match &history {
         Ok((git, range)) => {
             let reader = CommitReader::new(context, start, git, finished.commit.is_none());
-            add_commits(&mut replay, &reader, range, &stretch)
+            add_commits(&mut replay, &reader, range, &commit_range)
         }
-        Err(_) if stretch.is_next => return Ok(None),
+        Err(_) if commit_range.is_next => return Ok(None),
         Err(gap) => {
             if !gap.may_import {
                 context.warn_once(format!(
@@ -85,7 +85,7 @@ pub(super) fn replay(
     let text = replay.read(&parents, Box::new(text), installed)?;
     let mut skipped = replay.finish(own, &parents, &text);
 
-    if stretch.merges_drafts && !stretch.is_next {
+    if commit_range.merges_drafts && !commit_range.is_next {
         skipped.take_as_drafts();
     }
     Ok(Some(skipped))
@@ -97,7 +97,7 @@ pub(crate) fn find_history(
     finished: &FinishedJob,
     own: Option<&str>,
 ) -> Result<(Git, Range), HistoryGap> {
-    let stretch = match (&finished.commit, finished.number) {
+    let commit_range = match (&finished.commit, finished.number) {
         (Some(commit), _) => format!(
             "since commit {}, whose job was the last to finish",
             short_hash(commit)
@@ -113,7 +113,10 @@ pub(crate) fn find_history(
     };
     let unknown = |why: String| {
         let help = "run the jobs in between first, or run this job in a clone with the history";
-        gap(format!("the commits are not known {stretch}: {why}"), help)
+        gap(
+            format!("the commits are not known {commit_range}: {why}"),
+            help,
+        )
     };
     let own = own.ok_or_else(|| unknown("the root is not in a git repository".to_owned()))?;
 
@@ -132,7 +135,7 @@ pub(crate) fn find_history(
     let may_skip = finished.commit.is_some() || number > Some(1);
     if may_skip && !range.is_whole {
         let tried = number.map_or("", |_| ", and can't fetch it");
-        let summary = format!("this clone lacks the history {stretch}{tried}");
+        let summary = format!("this clone lacks the history {commit_range}{tried}");
         let help = "run \"git fetch --unshallow\", or the jobs in between; then run this job again";
         return Err(gap(summary, help));
     }
@@ -145,13 +148,13 @@ fn add_commits(
     replay: &mut Replay<'_>,
     reader: &CommitReader<'_>,
     range: &Range,
-    stretch: &CommitRange,
+    commit_range: &CommitRange,
 ) -> Vec<String> {
     let Some((own, earlier)) = range.steps.split_last() else {
         return Vec::new();
     };
 
-    let roles = stretch.roles(&Vec::from_iter(earlier.iter().map(|it| it.commit.as_str())));
+    let roles = commit_range.roles(&Vec::from_iter(earlier.iter().map(|it| it.commit.as_str())));
     let mut reads = HashMap::<&String, Rc<EvaluatedCommit>>::new();
     for (step, role) in earlier.iter().zip(roles) {
         let Step {

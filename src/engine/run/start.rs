@@ -56,13 +56,13 @@ impl<'a> PendingRun<'a> {
             context.emit(&Event::FolderLoaded { types });
         }
 
-        let reading = if mode.will_plan() {
+        let state_parts = if mode.will_plan() {
             StateParts::for_plan(&options, &context.holder())
         } else {
             StateParts::Records
         };
         let reader = context.locker(opened.state.clone());
-        let mut loaded = context.wait(LoadedState::read(&reader, reading))?;
+        let mut loaded = context.wait(LoadedState::read(&reader, state_parts))?;
 
         let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
 
@@ -72,7 +72,12 @@ impl<'a> PendingRun<'a> {
             moves::as_finished(&mut loaded.records);
         } else if has_unfinished_moves {
             let locker = locker_for(context, &specification, &opened, &mut options)?;
-            context.wait(loaded.finish_moves(&locker, reading, &mut options.writes, &spelling))?;
+            context.wait(loaded.finish_moves(
+                &locker,
+                state_parts,
+                &mut options.writes,
+                &spelling,
+            ))?;
             has_unfinished_moves = false;
         }
 

@@ -23,7 +23,7 @@ pub(crate) struct StateFile {
     pub(crate) state: State,
     place: Tfstate,
     /// Its version, which has no digest if the file is new.
-    restored: TfstateExtras,
+    tfstate_extras: TfstateExtras,
 }
 
 impl StateFile {
@@ -60,7 +60,7 @@ impl StateFile {
         Ok(Some(Self {
             state: folder.in_memory(Some(&file))?,
             place,
-            restored: TfstateExtras {
+            tfstate_extras: TfstateExtras {
                 is_terraform: true,
                 dialect: file.dialect.unwrap_or_default(),
                 stamp: file.stamp,
@@ -72,7 +72,7 @@ impl StateFile {
     pub(super) fn spell_like(&mut self, other: &State) {
         let stamp = sync_of(other).and_then(|it| it.tfstate.as_ref());
         for (source, spelt) in stamp.into_iter().flat_map(|it| &it.sources) {
-            let own = self.restored.stamp.sources.entry(source.clone());
+            let own = self.tfstate_extras.stamp.sources.entry(source.clone());
             own.or_insert_with(|| spelt.clone());
         }
     }
@@ -82,16 +82,21 @@ impl StateFile {
         let records = context.wait(self.state.records())?;
         let records = Vec::from_iter(records.values().map(|it| &it.value));
         let outputs = context.wait(self.state.outputs())?.unwrap_or_default();
-        let stamp = &mut self.restored.stamp;
+        let stamp = &mut self.tfstate_extras.stamp;
         stamp.serial = stamp.serial.saturating_add(1);
-        let export = tfstate::export(&records, &outputs, &self.restored, &context.commands())?;
+        let export = tfstate::export(
+            &records,
+            &outputs,
+            &self.tfstate_extras,
+            &context.commands(),
+        )?;
 
         let place = &self.place;
         let _lock = LockedFile::take(&context.storage, place)?
             .ok_or_else(|| Error::locked(format!("Terraform is working on {place}")))?;
         let stored = StoredFile::read(context, place)?;
         let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
-        if digest.unwrap_or_default() == self.restored.stamp.sha256
+        if digest.unwrap_or_default() == self.tfstate_extras.stamp.sha256
             && stored.replace(
                 context,
                 place,

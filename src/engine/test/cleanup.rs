@@ -17,7 +17,7 @@ impl Runner<'_> {
     /// checked, so it counts only if nothing but the cleanup is asked for.
     pub(super) fn clean_up_after_others(&self) -> Result<Cleanup, Error> {
         let mut cleanup = Cleanup::default();
-        let mut manifests = self.shelf.manifests()?;
+        let mut manifests = self.state_store.manifests()?;
         manifests.sort_by_key(|it| std::cmp::Reverse(it.step));
 
         let empty = self
@@ -26,7 +26,7 @@ impl Runner<'_> {
         let locker = self.context.locker(empty);
         for manifest in manifests {
             let path = &manifest.path;
-            if let Some(root) = self.shelf.other_root(&manifest) {
+            if let Some(root) = self.state_store.other_root(&manifest) {
                 cleanup.diagnostics.push(Diagnostic::warning(format!(
                     "the root {root} has objects of {path}, which only a cleanup in that root destroys"
                 )));
@@ -96,7 +96,7 @@ impl Runner<'_> {
             cleanup.diagnostics.push(Diagnostic::warning(format!(
                 "the state of {} stays in {}; fix the cause, and run {}",
                 manifest.path,
-                self.shelf.place_of(&manifest.id),
+                self.state_store.place_of(&manifest.id),
                 self.context.command("test -cleanup")
             )));
             cleanup
@@ -113,7 +113,7 @@ impl Runner<'_> {
     ) -> Result<(), Error> {
         let doubtful = self.creates_in_doubt(manifest)?;
         if doubtful.is_empty() && self.real_objects(manifest)?.is_empty() {
-            return self.shelf.remove(manifest);
+            return self.state_store.remove(manifest);
         }
 
         let mut prepared = prepared?;
@@ -150,7 +150,7 @@ impl Runner<'_> {
         if !self.real_objects(manifest)?.is_empty() {
             return Err(Error::failed("the destroy has left objects"));
         }
-        self.shelf.remove(manifest)
+        self.state_store.remove(manifest)
     }
 
     /// Returns the number of objects that it has destroyed.
@@ -165,7 +165,12 @@ impl Runner<'_> {
             apply_follows: true,
             ..options
         };
-        let run = run::start(prepared, root, self.shelf.objects(&manifest.id)?, options)?;
+        let run = run::start(
+            prepared,
+            root,
+            self.state_store.objects(&manifest.id)?,
+            options,
+        )?;
 
         let applied = run.apply(ApplyOptions::default(), run.call(Session::plan)?)?;
         applied
@@ -176,7 +181,7 @@ impl Runner<'_> {
     fn locker(&self, manifest: &CleanupManifest) -> Result<Locker, Error> {
         let state = self
             .context
-            .wait(State::open_read(self.shelf.objects(&manifest.id)?))?;
+            .wait(State::open_read(self.state_store.objects(&manifest.id)?))?;
         Ok(self.context.locker(state))
     }
 

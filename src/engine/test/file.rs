@@ -43,7 +43,7 @@ impl Runner<'_> {
         applied.sort_by_key(|(manifest, _)| std::cmp::Reverse(manifest.step));
         for (manifest, prepared) in applied {
             if self.options.keeps_objects {
-                let place = self.shelf.place_of(&manifest.id);
+                let place = self.state_store.place_of(&manifest.id);
                 let text = format!(
                     "the objects in {place} are kept; {} or the next test destroys them",
                     self.context.command("test -cleanup")

@@ -122,7 +122,7 @@ impl Attempt<'_> {
     ) -> Result<bool, Error> {
         let step = &self.script.steps()[self.index];
         let context = &prepared.context;
-        let shelf = &self.runner.shelf;
+        let state_store = &self.runner.state_store;
         let is_first = self.run.take().is_none();
 
         let root = CachedConfig::load(prepared.options.clone(), None)?;
@@ -131,8 +131,9 @@ impl Attempt<'_> {
             root.declarations().warnings.iter().map(Diagnostic::warning),
         );
 
-        let note_apply =
-            |state: &mut TestState| shelf.note_apply(state, self.script, self.index, prepared);
+        let note_apply = |state: &mut TestState| {
+            state_store.note_apply(state, self.script, self.index, prepared)
+        };
         let objects = if step.applies {
             if state.last_apply.is_none() && may_make_real_objects(&root) {
                 note_apply(state)?;

@@ -45,7 +45,7 @@ pub(crate) struct Export {
 pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
-    restored: &TfstateExtras,
+    tfstate_extras: &TfstateExtras,
     commands: &CommandHints,
 ) -> Result<Export, String> {
     let names = Names::of(
@@ -57,12 +57,12 @@ pub(crate) fn export(
     let instances = records
         .iter()
         .map(|it| (it.origin.provider.as_str(), it.origin.provider_key.as_str()));
-    let providers = ProviderNames::of(instances, restored.is_terraform);
+    let providers = ProviderNames::of(instances, tfstate_extras.is_terraform);
     let provider = |record: &Record| {
         let mut name = providers.get(&record.origin.provider, &record.origin.provider_key);
-        name.source = match restored.stamp.sources.get(&name.source) {
+        name.source = match tfstate_extras.stamp.sources.get(&name.source) {
             Some(original) => original.clone(),
-            None => restored.dialect.spell(&name.source),
+            None => tfstate_extras.dialect.spell(&name.source),
         };
         name
     };
@@ -92,7 +92,8 @@ pub(crate) fn export(
         let objects = instances.iter().flat_map(|(key, record)| {
             // Only an instance can name a provider that has a key.
             let own = provider(record);
-            let is_inherited = restored.is_terraform && creating_first.contains(&block.block());
+            let is_inherited =
+                tfstate_extras.is_terraform && creating_first.contains(&block.block());
             let creates_first = record.create_before_destroy || is_inherited;
             let mut objects = objects(record, key, creates_first, &names);
             for object in objects.iter_mut().filter(|_| own.each.is_some()) {
@@ -112,12 +113,15 @@ pub(crate) fn export(
     });
 
     // A job that gets only this file has to follow the same release.
-    let release = restored.stamp.release.map(|minor| format!("1.{minor}.0"));
+    let release = tfstate_extras
+        .stamp
+        .release
+        .map(|minor| format!("1.{minor}.0"));
     let file = json!({
         "version": 4,
         "terraform_version": release.as_deref().unwrap_or(TERRAFORM_VERSION),
-        "serial": restored.stamp.serial,
-        "lineage": restored.stamp.lineage,
+        "serial": tfstate_extras.stamp.serial,
+        "lineage": tfstate_extras.stamp.lineage,
         "outputs": outputs.in_terraform_form(),
         "resources": Vec::from_iter(resources),
     });

@@ -133,7 +133,7 @@ fn in_s3(url: &Url, path: &str) -> Option<(BucketLocation, String)> {
             } else {
                 "https"
             };
-            bucket.endpoint = Some(format!("{scheme}://{}", crate::web::host(url)?));
+            bucket.endpoint = Some(format!("{scheme}://{}", crate::http_client::host(url)?));
             bucket.region = query.remove("region");
         }
     }

@@ -5,8 +5,8 @@ use super::source::{Package, take_parameter};
 use super::unpack::{FORMATS, unpack};
 use super::{Pin, bucket, checksum, git, tree};
 use crate::error::InstallError;
+use crate::http_client::{HttpClient, is_safe, shown};
 use crate::tokens::CredentialScope;
-use crate::web::{HttpClient, is_safe, shown};
 use crate::{Event, Installer};
 use std::fs::{self, File};
 use std::io::{self, Seek, Write};
@@ -46,7 +46,7 @@ pub(super) fn fetch(
             )?);
         }
         Package::Http(url) => {
-            let web = web(installer)?;
+            let http_client = http_client(installer)?;
             warn_without_tls(installer, url);
             let mut unfinished = |done, total| {
                 if Some(done) != total {
@@ -54,9 +54,10 @@ pub(super) fn fetch(
                 }
             };
             unpack_archive(url, directory, |url, file| {
-                let download =
-                    |login: CredentialScope<'_>| web.download(url, login, file, &mut unfinished);
-                Ok(web.with_either_login(url, resolved.token(), download)?)
+                let download = |credential_scope: CredentialScope<'_>| {
+                    http_client.download(url, credential_scope, file, &mut unfinished)
+                };
+                Ok(http_client.with_either_login(url, resolved.token(), download)?)
             })?;
         }
         Package::Bucket(cloud, url) => {
@@ -155,13 +156,13 @@ pub(super) fn warn_without_tls(installer: &Installer<'_>, url: &Url) {
 
 fn require_network(installer: &Installer<'_>) -> Result<(), InstallError> {
     if installer.options.offline {
-        web(installer)?;
+        http_client(installer)?;
     }
     Ok(())
 }
 
-pub(super) fn web<'a, 'b>(
+pub(super) fn http_client<'a, 'b>(
     installer: &'a Installer<'b>,
 ) -> Result<&'a HttpClient<'b>, InstallError> {
-    installer.web().map_err(InstallError::unavailable)
+    installer.http_client().map_err(InstallError::unavailable)
 }

@@ -2,14 +2,14 @@
 //! that name another source.
 
 use super::Request;
-use super::download::{format_of, warn_without_tls, web};
+use super::download::{format_of, http_client, warn_without_tls};
 use super::source::{Package, Source};
 use super::version::Version;
 use crate::Installer;
 use crate::error::InstallError;
+use crate::http_client::{HttpClient, RequestError};
 use crate::registry::{address_in, discover};
 use crate::tokens::CredentialScope;
-use crate::web::{HttpClient, RequestError};
 use regex::Regex;
 use serde::Deserialize;
 use std::sync::LazyLock;
@@ -76,19 +76,22 @@ pub(super) fn resolve(
     };
 
     if let Package::Registry { host, path } = &request.source.package {
-        let web = web(installer)?;
-        let mut base = discover(web, host, SERVICE, &installer.config.services)?;
+        let http_client = http_client(installer)?;
+        let mut base = discover(http_client, host, SERVICE, &installer.config.services)?;
         base.set_path(&format!("{}/{path}/", base.path().trim_end_matches('/')));
-        let login = CredentialScope::Registry {
+        let credential_scope = CredentialScope::Registry {
             host,
             service: &base,
         };
 
         let chosen = version
             .take()
-            .map_or_else(|| newest(web, &base, login, request), Ok)?;
+            .map_or_else(|| newest(http_client, &base, credential_scope, request), Ok)?;
         let page = address_in(&base, &format!("{}/download", version.insert(chosen)))?;
-        resolved.follow(named_source(&page, named_by(web, &page, login)?)?);
+        resolved.follow(named_source(
+            &page,
+            named_by(http_client, &page, credential_scope)?,
+        )?);
         resolved.registry = Some((host.clone(), base));
     }
 
@@ -100,9 +103,10 @@ pub(super) fn resolve(
         page.query_pairs_mut().append_pair("terraform-get", "1");
         warn_without_tls(installer, &page);
 
-        let web = web(installer)?;
-        let named =
-            web.with_either_login(&page, resolved.token(), |it| named_by(web, &page, it))?;
+        let http_client = http_client(installer)?;
+        let named = http_client.with_either_login(&page, resolved.token(), |it| {
+            named_by(http_client, &page, it)
+        })?;
         resolved.follow(named_source(&page, named)?);
     }
     Err(InstallError::NotFound(format!(
@@ -111,12 +115,13 @@ pub(super) fn resolve(
 }
 
 fn newest(
-    web: &HttpClient<'_>,
+    http_client: &HttpClient<'_>,
     base: &Url,
-    login: CredentialScope<'_>,
+    credential_scope: CredentialScope<'_>,
     request: &Request<'_>,
 ) -> Result<String, InstallError> {
-    let (_, listing): (_, Listing) = web.json(&address_in(base, "versions")?, login)?;
+    let (_, listing): (_, Listing) =
+        http_client.json(&address_in(base, "versions")?, credential_scope)?;
     let releases = listing
         .modules
         .into_iter()
@@ -139,11 +144,11 @@ fn newest(
 /// Returns the source that a page names: in JSON, in a header or in a `meta` tag. One that is
 /// relative is completed.
 fn named_by(
-    web: &HttpClient<'_>,
+    http_client: &HttpClient<'_>,
     page: &Url,
-    login: CredentialScope<'_>,
+    credential_scope: CredentialScope<'_>,
 ) -> Result<String, RequestError> {
-    let (page, headers, body) = web.document(page, login)?;
+    let (page, headers, body) = http_client.document(page, credential_scope)?;
     let in_json = serde_json::from_slice::<Location>(&body).map(|it| it.location);
     let in_header = || Some(headers.get("X-Terraform-Get")?.to_str().ok()?.to_owned());
     let in_tag = || meta_tag(&String::from_utf8_lossy(&body));

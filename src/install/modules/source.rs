@@ -265,7 +265,7 @@ impl fmt::Display for Source {
             }
             _ => String::new(),
         };
-        let host = crate::web::host(&url).unwrap_or_default();
+        let host = crate::http_client::host(&url).unwrap_or_default();
         write!(
             f,
             "{kind}{}://{user}{host}{}{inner}{query}",

@@ -2,8 +2,8 @@
 
 use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
+use crate::http_client::{HttpRequest, HttpResponse, shown};
 use crate::tokens::CredentialScope;
-use crate::web::{HttpRequest, HttpResponse, shown};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_model::terraform::LockInfo;
@@ -88,7 +88,7 @@ impl HttpState {
         let call = HttpRequest {
             method: to.method,
             url: to.url,
-            login: CredentialScope::None,
+            credential_scope: CredentialScope::None,
             headers,
             body: body.into_bytes(),
             retries: self.retries,
@@ -182,8 +182,11 @@ fn headers(settings: &HttpSettings<'_>) -> Result<HeaderMap, ServerError> {
     let mut all = settings.headers.clone();
     if let Some(user) = (settings.text)("username") {
         let password = (settings.text)("password").unwrap_or_default();
-        let login = BASE64_STANDARD.encode(format!("{user}:{password}"));
-        all.insert(AUTHORIZATION.to_string(), format!("Basic {login}"));
+        let credential_scope = BASE64_STANDARD.encode(format!("{user}:{password}"));
+        all.insert(
+            AUTHORIZATION.to_string(),
+            format!("Basic {credential_scope}"),
+        );
     }
 
     let mut headers = HeaderMap::new();

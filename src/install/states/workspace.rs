@@ -5,9 +5,9 @@
 
 use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
+use crate::http_client::{HttpRequest, HttpResponse};
 use crate::registry::discover;
 use crate::tokens::{CredentialScope, normal};
-use crate::web::{HttpRequest, HttpResponse};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_model::terraform::LockInfo;
@@ -331,7 +331,7 @@ impl Api {
         client.refuse_if_offline(&start)?;
 
         Ok(Self {
-            base: discover(&client.web, &host, SERVICE, &config.services)?,
+            base: discover(&client.http_client, &host, SERVICE, &config.services)?,
             pause: options.pause,
             client,
             host,
@@ -359,7 +359,7 @@ impl Api {
         HttpRequest {
             method,
             url,
-            login: CredentialScope::Registry {
+            credential_scope: CredentialScope::Registry {
                 host: &self.host,
                 service: &self.base,
             },

@@ -1,7 +1,7 @@
 //! Reads `.netrc`. Its `default` entry is not used, because a module may name any host.
 
 use super::Credential;
-use crate::web::host;
+use crate::http_client::host;
 use pravo_provider::find::config::Secret;
 use std::ffi::OsString;
 use std::path::PathBuf;

@@ -52,11 +52,11 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
     // Another resource still manages the object. A removal can just drop this record, but a
     // replacement has no way to do what its plan says.
     if let Some(other) = request.also_held_by {
-        let objection = DestroyRefusal::AlsoHeld(other.clone());
+        let refusal = DestroyRefusal::AlsoHeld(other.clone());
         return if is_replaced {
-            Refuse(objection)
+            Refuse(refusal)
         } else {
-            Leave(objection)
+            Leave(refusal)
         };
     }
 
@@ -173,10 +173,10 @@ pub enum DestroyRefusal {
 
 impl DestroyDecision {
     /// Returns why the object is not destroyed, if it is not.
-    pub fn objection(&self) -> Option<&DestroyRefusal> {
+    pub fn refusal(&self) -> Option<&DestroyRefusal> {
         match self {
             Self::Destroy => None,
-            Self::Leave(objection) | Self::Refuse(objection) => Some(objection),
+            Self::Leave(refusal) | Self::Refuse(refusal) => Some(refusal),
         }
     }
 }

@@ -13,7 +13,7 @@ pub(super) struct Barrier {
     pass: usize,
     first: Vec<usize>,
     then: Vec<usize>,
-    pub(super) tie: OrderingReason,
+    pub(super) reason: OrderingReason,
 }
 
 /// Returns the barriers for the groups of `recorded`. Their steps are numbered from `first_step`.
@@ -63,14 +63,14 @@ pub(super) fn barriers(
                 OrderingReason::Leave,
             ),
         ];
-        for (first, then, tie) in rules {
+        for (first, then, reason) in rules {
             if !first.is_empty() && !then.is_empty() {
                 let pass = first_step + barriers.len();
                 barriers.push(Barrier {
                     pass,
                     first,
                     then,
-                    tie,
+                    reason,
                 });
             }
         }
@@ -102,7 +102,7 @@ impl Barrier {
         Edge {
             first,
             then,
-            tie: self.tie,
+            reason: self.reason,
         }
     }
 }

@@ -41,12 +41,12 @@ pub(super) fn add(tasks: &[Task<'_>], count: usize, edges: &mut Vec<Edge>) -> Ve
         }
     }
 
-    let tie = OrderingReason::Care;
-    edges.extend(
-        waits
-            .into_iter()
-            .map(|(first, then)| Edge { first, then, tie }),
-    );
+    let reason = OrderingReason::Care;
+    edges.extend(waits.into_iter().map(|(first, then)| Edge {
+        first,
+        then,
+        reason,
+    }));
 
     let outage_of = |component| openers.get(component).copied().map(Outage);
     let mut outages = Vec::from_iter(component_of.iter().map(outage_of));

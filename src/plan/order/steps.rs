@@ -131,7 +131,7 @@ pub(super) enum OrderingReason {
 pub(super) struct Edge {
     pub(super) first: usize,
     pub(super) then: usize,
-    pub(super) tie: OrderingReason,
+    pub(super) reason: OrderingReason,
 }
 
 /// Orders the steps of an apply:
@@ -171,7 +171,7 @@ pub fn apply_order(
     edges.extend(barriers.iter().flat_map(Barrier::edges));
     count += barriers.len();
 
-    for tie in [
+    for reason in [
         OrderingReason::Care,
         OrderingReason::Distant,
         OrderingReason::Same,
@@ -185,8 +185,8 @@ pub fn apply_order(
             break;
         }
         let component_of = components(&before);
-        edges.retain(|e| e.tie != tie || component_of[e.first] != component_of[e.then]);
-        for barrier in barriers.iter().filter(|it| it.tie == tie) {
+        edges.retain(|e| e.reason != reason || component_of[e.first] != component_of[e.then]);
+        for barrier in barriers.iter().filter(|it| it.reason == reason) {
             edges.extend(barrier.bypasses(&component_of));
         }
     }
@@ -266,37 +266,43 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         None => passes.get(&estate.node_or_group(address)?).copied(),
     };
     let mut edges = Vec::new();
-    let mut tie = |first, then, tie| edges.push(Edge { first, then, tie });
+    let mut add_edge = |first, then, reason| {
+        edges.push(Edge {
+            first,
+            then,
+            reason,
+        })
+    };
     for (at, index) in kept.iter().enumerate() {
         let upstream = estate.upstream[*index].iter();
         for first in upstream.filter_map(|up| made(estate.address(*up))) {
-            tie(first, 2 * tasks.len() + at, OrderingReason::Must);
+            add_edge(first, 2 * tasks.len() + at, OrderingReason::Must);
         }
     }
     for (at, task) in tasks.iter().enumerate() {
         let (end, make) = (end_of(at), make_of(at));
         let replaced = task.step_kind == StepKind::Replaced;
         match task.step_kind {
-            StepKind::Replaced => tie(end, make, OrderingReason::Must),
-            StepKind::Renewed => tie(make, end, OrderingReason::Must),
+            StepKind::Replaced => add_edge(end, make, OrderingReason::Must),
+            StepKind::Renewed => add_edge(make, end, OrderingReason::Must),
             StepKind::Made | StepKind::Changed | StepKind::Gone => {}
         }
         if let Some(successor) = task.successor.and_then(|successor| indexes.get(successor)) {
-            tie(end, make_of(*successor), OrderingReason::Same);
+            add_edge(end, make_of(*successor), OrderingReason::Same);
         }
         for first in task.declared.iter().filter_map(made) {
-            tie(first, make, OrderingReason::Must);
+            add_edge(first, make, OrderingReason::Must);
             if replaced {
-                tie(first, end, OrderingReason::Care);
+                add_edge(first, end, OrderingReason::Care);
             }
         }
         let awaited = task.awaited.iter().filter_map(|node| indexes.get(node));
         for gone in awaited.filter(|at| tasks[**at].step_kind == StepKind::Gone) {
-            tie(end_of(*gone), make, OrderingReason::Same);
+            add_edge(end_of(*gone), make, OrderingReason::Same);
         }
         let used = task.deposed.iter().filter_map(|used| indexes.get(used));
         for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
-            tie(end, end_of(*used), OrderingReason::Older);
+            add_edge(end, end_of(*used), OrderingReason::Older);
         }
         let direct = task
             .recorded
@@ -312,15 +318,15 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             };
             let other = &tasks[*used];
             match (task.step_kind, other.step_kind) {
-                (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), strength),
+                (by, of) if by.ends() && of.ends() => add_edge(end, end_of(*used), strength),
                 (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
-                    tie(end, make_of(*used), OrderingReason::Reach);
+                    add_edge(end, make_of(*used), OrderingReason::Reach);
                 }
                 (StepKind::Changed, StepKind::Renewed | StepKind::Gone) => {
-                    tie(make, end_of(*used), OrderingReason::Leave)
+                    add_edge(make, end_of(*used), OrderingReason::Leave)
                 }
                 (StepKind::Changed, StepKind::Replaced) if task.leaves(other.address) => {
-                    tie(make, end_of(*used), OrderingReason::Leave);
+                    add_edge(make, end_of(*used), OrderingReason::Leave);
                 }
                 _ => {}
             }

@@ -45,17 +45,23 @@ pub(super) fn through(
         .collect();
 
     let mut edges = Vec::new();
-    let mut tie = |first, then, tie| edges.push(Edge { first, then, tie });
+    let mut add_edge = |first, then, reason| {
+        edges.push(Edge {
+            first,
+            then,
+            reason,
+        })
+    };
     for node in between.iter().copied() {
         let Passes { ended, updated } = passes[&node];
 
         for user in recorded.downstream(node) {
             match (kind_of(*user), task_of.get(user)) {
                 (Some(StepKind::Changed), Some(task)) => {
-                    tie(make_of(*task), updated, OrderingReason::Distant)
+                    add_edge(make_of(*task), updated, OrderingReason::Distant)
                 }
                 (Some(kind), Some(task)) if kind.ends() => {
-                    tie(end_of(*task), ended, OrderingReason::Older)
+                    add_edge(end_of(*task), ended, OrderingReason::Older)
                 }
                 _ => {}
             }
@@ -63,21 +69,21 @@ pub(super) fn through(
 
         for used in &recorded.upstream[node] {
             if let Some(next) = passes.get(used) {
-                tie(ended, next.ended, OrderingReason::Older);
-                tie(updated, next.updated, OrderingReason::Distant);
+                add_edge(ended, next.ended, OrderingReason::Older);
+                add_edge(updated, next.updated, OrderingReason::Distant);
             }
             let Some(task) = task_of.get(used).filter(|it| tasks[**it].step_kind.ends()) else {
                 continue;
             };
-            tie(ended, end_of(*task), OrderingReason::Older);
+            add_edge(ended, end_of(*task), OrderingReason::Older);
             if tasks[*task].step_kind != StepKind::Replaced {
-                tie(updated, end_of(*task), OrderingReason::Distant);
+                add_edge(updated, end_of(*task), OrderingReason::Distant);
             }
         }
 
         // If a destroy fails, the next apply needs the edge that this record is about to lose.
         if let Some(task) = task_of.get(&node).filter(|it| tasks[**it].drops_an_edge()) {
-            tie(ended, make_of(*task), OrderingReason::Distant);
+            add_edge(ended, make_of(*task), OrderingReason::Distant);
         }
     }
 

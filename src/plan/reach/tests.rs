@@ -159,7 +159,7 @@ fn an_age_that_equals_the_limit_is_within() {
 #[test]
 fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_against_it() {
     let always = Age::Always;
-    let look = RefreshInputs {
+    let refresh_inputs = RefreshInputs {
         refresh: Refresh::Age,
         age: &always,
         own_age: false,
@@ -167,10 +167,10 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         lock: None,
         provider_config: None,
     };
-    assert_eq!(read_cause(&record(), &look, at(0)), None);
+    assert_eq!(read_cause(&record(), &refresh_inputs, at(0)), None);
     let looked = RefreshInputs {
         looked_at: true,
-        ..look
+        ..refresh_inputs
     };
     assert_eq!(
         read_cause(&record(), &looked, at(0)),
@@ -178,19 +178,19 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
     );
     let own = RefreshInputs {
         own_age: true,
-        ..look
+        ..refresh_inputs
     };
     assert_eq!(read_cause(&record(), &own, at(0)), Some(ReadCause::Older));
 
     let never = Age::Never;
-    let look = RefreshInputs {
+    let refresh_inputs = RefreshInputs {
         age: &never,
-        ..look
+        ..refresh_inputs
     };
     let mut uncertain = record();
     uncertain.refreshed_at = None;
     let forced = ReadCause::Forced(Reason::OutcomeUnknown);
-    assert_eq!(read_cause(&uncertain, &look, at(0)), Some(forced));
+    assert_eq!(read_cause(&uncertain, &refresh_inputs, at(0)), Some(forced));
     let mut pointed = record();
     pointed.extras.provider_config.digest = Some("d1".into());
     let forced = Some(ReadCause::Forced(Reason::ProviderConfigChanged));
@@ -205,12 +205,12 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
             secrets: None,
             plain_parts: None,
         });
-        let look = RefreshInputs {
+        let refresh_inputs = RefreshInputs {
             provider_config: config.as_ref(),
-            ..look
+            ..refresh_inputs
         };
-        assert_eq!(read_cause(&pointed, &look, at(0)), expected);
-        let first = read_cause(&record(), &look, at(0));
+        assert_eq!(read_cause(&pointed, &refresh_inputs, at(0)), expected);
+        let first = read_cause(&record(), &refresh_inputs, at(0));
         assert_eq!(first.is_some(), now.flatten().is_some(), "a first digest");
     }
 }
@@ -230,7 +230,7 @@ fn what_was_asked_for_decides_before_the_age() {
         (Refresh::All, false, all.clone(), all, &doubt),
         (Refresh::Nothing, true, None, None, &None),
     ] {
-        let look = RefreshInputs {
+        let refresh_inputs = RefreshInputs {
             refresh,
             age: &day,
             own_age: false,
@@ -238,7 +238,7 @@ fn what_was_asked_for_decides_before_the_age() {
             lock: None,
             provider_config: None,
         };
-        let read = |record: &Record, seconds| read_cause(record, &look, at(seconds));
+        let read = |record: &Record, seconds| read_cause(record, &refresh_inputs, at(seconds));
         assert_eq!(read(&record(), 10), within, "{refresh:?}");
         assert_eq!(read(&record(), 100_000), past, "{refresh:?}");
         assert_eq!(read(&uncertain, 10), *in_doubt, "{refresh:?}");
@@ -271,7 +271,7 @@ fn a_lock_left_by_an_apply_names_it() {
         rest: Default::default(),
     };
     let never = Age::Never;
-    let look = RefreshInputs {
+    let refresh_inputs = RefreshInputs {
         refresh: Refresh::Age,
         age: &never,
         own_age: false,
@@ -279,7 +279,7 @@ fn a_lock_left_by_an_apply_names_it() {
         lock: Some(&lock),
         provider_config: None,
     };
-    let Some(ReadCause::Forced(reason)) = read_cause(&record(), &look, at(0)) else {
+    let Some(ReadCause::Forced(reason)) = read_cause(&record(), &refresh_inputs, at(0)) else {
         panic!("forced");
     };
     assert_eq!(
@@ -291,11 +291,11 @@ fn a_lock_left_by_an_apply_names_it() {
         txn: None,
         ..lock.clone()
     };
-    let look = RefreshInputs {
+    let refresh_inputs = RefreshInputs {
         lock: Some(&of_plan),
-        ..look
+        ..refresh_inputs
     };
-    assert_eq!(read_cause(&record(), &look, at(0)), None);
+    assert_eq!(read_cause(&record(), &refresh_inputs, at(0)), None);
 }
 
 #[test]

@@ -241,13 +241,13 @@ async fn a_node_that_a_stopped_apply_left_is_read_again_where_it_went() {
     let mut a = record("a");
     a.refreshed_at = Some(TestClock::new().now());
     let fixture = Fixture::new(&[a]).await;
-    let purpose = LockOptions {
+    let options = LockOptions {
         txn: Some(TransactionId::parse("T1").unwrap()),
         ..LockOptions::default()
     };
     fixture
         .locker
-        .acquire(&address("a"), &purpose)
+        .acquire(&address("a"), &options)
         .await
         .unwrap();
     fixture.machine.kill(std::process::id());

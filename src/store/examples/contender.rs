@@ -58,14 +58,14 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
         plan: None,
     };
     let locker = Locker::new(state, processes, Arc::new(Real), holder);
-    let purpose = LockOptions {
+    let options = LockOptions {
         timeout: Duration::from_secs(60),
         ..LockOptions::default()
     };
     let addrs = ["a", "b"].iter().map(|addr| Address::parse(addr));
     let addrs = addrs.collect::<Result<_, _>>()?;
     for _ in 0..rounds {
-        let held = locker.acquire_all(&addrs, &purpose).await;
+        let held = locker.acquire_all(&addrs, &options).await;
         let held = held.map_err(|refusal| refusal.text(&Default::default()))?;
         count(&locker, &held, side).await?;
         locker.release_all(held, ReleaseMode::Done).await?;

@@ -27,7 +27,7 @@ type Attempt = (Vec<HeldLock>, Option<LockError>);
 impl Locker {
     /// Takes the locks of all nodes that a run writes, in address order. If one is held, it
     /// releases the others and retries: for up to three seconds while that holder has not begun to
-    /// apply, or until the timeout of `purpose`. Within that timeout it also waits for applies that
+    /// apply, or until the timeout in `options`. Within that timeout it also waits for applies that
     /// conflict with its intent.
     ///
     /// # Errors
@@ -35,9 +35,9 @@ impl Locker {
     pub async fn acquire_all(
         &self,
         addrs: &BTreeSet<Address>,
-        purpose: &LockOptions,
+        options: &LockOptions,
     ) -> Result<Vec<HeldLock>, LockError> {
-        self.acquire_all_with(addrs, purpose, |_| {}).await
+        self.acquire_all_with(addrs, options, |_| {}).await
     }
 
     /// Like [`Locker::acquire_all`], and calls `on_wait` with the first lock that it waits for.
@@ -47,20 +47,20 @@ impl Locker {
     pub async fn acquire_all_with(
         &self,
         addrs: &BTreeSet<Address>,
-        purpose: &LockOptions,
+        options: &LockOptions,
         on_wait: impl FnOnce(&Lock),
     ) -> Result<Vec<HeldLock>, LockError> {
         let mut on_wait = Some(on_wait);
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         loop {
-            let (held, mut refusal) = self.attempt(addrs, purpose).await;
+            let (held, mut refusal) = self.attempt(addrs, options).await;
             if refusal.is_none()
-                && !purpose.intent.is_empty()
-                && started.elapsed() < purpose.timeout
+                && !options.intent.is_empty()
+                && started.elapsed() < options.timeout
             {
                 refusal = self
-                    .refuse_conflicts_within(Duration::ZERO, &purpose.intent, addrs.iter())
+                    .refuse_conflicts_within(Duration::ZERO, &options.intent, addrs.iter())
                     .await
                     .err();
             }
@@ -70,15 +70,15 @@ impl Locker {
             self.release_all(held, ReleaseMode::Nothing).await?;
             let waited = started.elapsed();
             let limit = match &refusal {
-                _ if purpose.is_stopped() => return Err(LockError::State(Error::Stopped)),
+                _ if options.is_stopped() => return Err(LockError::State(Error::Stopped)),
                 LockError::Held { lock, .. } if !self.has_begun(lock).await => {
-                    purpose.timeout.max(LOCK_GRACE_PERIOD)
+                    options.timeout.max(LOCK_GRACE_PERIOD)
                 }
                 LockError::Held { lock, .. } => {
-                    if let Some(on_wait) = on_wait.take_if(|_| waited < purpose.timeout) {
+                    if let Some(on_wait) = on_wait.take_if(|_| waited < options.timeout) {
                         on_wait(lock);
                     }
-                    purpose.timeout
+                    options.timeout
                 }
                 _ => return Err(refusal),
             };
@@ -91,16 +91,16 @@ impl Locker {
     }
 
     /// Makes one attempt. The first lock is taken alone, because most races are decided there.
-    async fn attempt(&self, addrs: &BTreeSet<Address>, purpose: &LockOptions) -> Attempt {
+    async fn attempt(&self, addrs: &BTreeSet<Address>, options: &LockOptions) -> Attempt {
         let mut held = Vec::with_capacity(addrs.len());
         let mut refusals = BTreeMap::new();
         let addrs: Vec<Address> = addrs.iter().cloned().collect();
         let (first, rest) = addrs.split_at(addrs.len().min(1));
         for group in [first, rest] {
             let take = |addr: Address| {
-                let (locker, purpose) = (self.clone(), purpose.clone());
+                let (locker, options) = (self.clone(), options.clone());
                 async move {
-                    let got = locker.acquire(&addr, &purpose).await;
+                    let got = locker.acquire(&addr, &options).await;
                     (addr, got)
                 }
             };
@@ -111,13 +111,13 @@ impl Locker {
                         refusals.insert(addr, refusal);
                     }
                 }
-                refusals.is_empty() && !purpose.is_stopped()
+                refusals.is_empty() && !options.is_stopped()
             })
             .await;
             if let Some((_, refusal)) = refusals.pop_first() {
                 return (held, Some(refusal));
             }
-            if purpose.is_stopped() {
+            if options.is_stopped() {
                 return (held, Some(LockError::State(Error::Stopped)));
             }
         }
@@ -171,14 +171,18 @@ impl Locker {
     ///
     /// # Errors
     /// Returns the first failure.
-    pub async fn release_all(&self, held: Vec<HeldLock>, ending: ReleaseMode) -> Result<(), Error> {
+    pub async fn release_all(
+        &self,
+        held: Vec<HeldLock>,
+        release_mode: ReleaseMode,
+    ) -> Result<(), Error> {
         tracing::debug!(count = held.len(), "releasing locks");
-        let held = self.release_in_bulk(held, ending).await;
+        let held = self.release_in_bulk(held, release_mode).await;
 
         let mut failed = None;
         let release = |lock| {
             let locker = self.clone();
-            async move { locker.release(lock, ending).await }
+            async move { locker.release(lock, release_mode).await }
         };
         each(held, release, |released| {
             if failed.is_none() {
@@ -191,10 +195,14 @@ impl Locker {
     }
 
     /// Deletes as many locks at once as the backend can. Returns those that are left to release.
-    async fn release_in_bulk(&self, held: Vec<HeldLock>, ending: ReleaseMode) -> Vec<HeldLock> {
+    async fn release_in_bulk(
+        &self,
+        held: Vec<HeldLock>,
+        release_mode: ReleaseMode,
+    ) -> Vec<HeldLock> {
         let (plain, mut left): (Vec<_>, Vec<_>) = held
             .into_iter()
-            .partition(|lock| self.restored(lock, ending).is_none());
+            .partition(|lock| self.restored(lock, release_mode).is_none());
         let objects = Vec::from_iter(
             plain
                 .iter()
@@ -219,11 +227,11 @@ impl Locker {
         span: Duration,
         timeout: Duration,
     ) -> Result<Time, LockError> {
-        let purpose = LockOptions {
+        let options = LockOptions {
             timeout,
             ..LockOptions::default()
         };
-        let held = self.acquire_all(addrs, &purpose).await?;
+        let held = self.acquire_all(addrs, &options).await?;
         let since = self.clock.now();
         let expires = since + span;
         let mut reserved: Vec<HeldLock> = Vec::with_capacity(held.len());

@@ -17,10 +17,10 @@ impl Locker {
     pub async fn acquire(
         &self,
         addr: &Address,
-        purpose: &LockOptions,
+        options: &LockOptions,
     ) -> Result<HeldLock, LockError> {
         let nonce = self.nonce();
-        let taken = self.take(addr, &nonce, purpose).await;
+        let taken = self.take(addr, &nonce, options).await;
         tracing::debug!(%addr, is_taken = taken.is_ok(), "asked for a lock");
         if let Err(LockError::State(_)) = taken {
             mutex::lock(&self.given_up).insert(nonce);
@@ -32,11 +32,11 @@ impl Locker {
         &self,
         addr: &Address,
         nonce: &str,
-        purpose: &LockOptions,
+        options: &LockOptions,
     ) -> Result<HeldLock, LockError> {
         let mut seen = None;
         for _ in 0..ROUNDS {
-            let lock = self.draft(addr, nonce, purpose);
+            let lock = self.draft(addr, nonce, options);
             let key = lock_key(addr);
             let free = self
                 .state
@@ -52,7 +52,7 @@ impl Locker {
             let Some(found) = self.state.lock(addr).await? else {
                 continue;
             };
-            let may_take = self.may_take(&found, purpose);
+            let may_take = self.may_take(&found, options);
             // Its holder may have released it and exited since it was read.
             if may_take.is_err()
                 && self
@@ -66,7 +66,7 @@ impl Locker {
             if !may_take? {
                 return Err(held(found.value));
             }
-            if let Some(held) = self.take_over(&found, nonce, purpose).await? {
+            if let Some(held) = self.take_over(&found, nonce, options).await? {
                 return Ok(held);
             }
             seen = Some(found.value);
@@ -81,12 +81,12 @@ impl Locker {
 
     /// Returns true if an existing lock may be replaced, because it is stale or is this actor's
     /// reservation.
-    fn may_take(&self, found: &Lock, purpose: &LockOptions) -> Result<bool, LockError> {
+    fn may_take(&self, found: &Lock, options: &LockOptions) -> Result<bool, LockError> {
         let own = found.is_reserved_for(&self.holder);
         if !own && self.lease_status(found) != LeaseStatus::Stale {
             return Ok(false);
         }
-        match (&found.txn, &purpose.inherit) {
+        match (&found.txn, &options.inherit) {
             (Some(txn), InheritLocks::Only(known)) if !known.contains(txn) => {
                 Err(LockError::Left {
                     lock: Box::new(found.clone()),
@@ -102,10 +102,10 @@ impl Locker {
         &self,
         found: &Versioned<Lock>,
         nonce: &str,
-        purpose: &LockOptions,
+        options: &LockOptions,
     ) -> Result<Option<HeldLock>, LockError> {
-        let mut lock = self.draft(&found.addr, nonce, purpose);
-        if purpose.txn.is_none() {
+        let mut lock = self.draft(&found.addr, nonce, options);
+        if options.txn.is_none() {
             lock.txn = found.txn.clone();
             // A plan or a reservation must not wipe out the mark of a create.
             lock.rest = found.rest.clone();
@@ -128,7 +128,7 @@ impl Locker {
         })
     }
 
-    fn draft(&self, addr: &Address, nonce: &str, purpose: &LockOptions) -> Lock {
+    fn draft(&self, addr: &Address, nonce: &str, options: &LockOptions) -> Lock {
         let now = self.clock.now();
         let mut lock = Lock {
             addr: addr.clone(),
@@ -138,10 +138,10 @@ impl Locker {
             kind: LockKind::Lock,
             expires: None,
             renewed_at: Some(now),
-            txn: purpose.txn.clone(),
+            txn: options.txn.clone(),
             rest: Default::default(),
         };
-        purpose.intent.announce(&mut lock);
+        options.intent.announce(&mut lock);
         lock
     }
 
@@ -203,17 +203,17 @@ impl Locker {
     /// # Errors
     /// Fails if the state can't be written. The lock is then stale for this command, and for others
     /// once this process has exited.
-    pub async fn release(&self, held: HeldLock, ending: ReleaseMode) -> Result<(), Error> {
-        let released = self.give_back(&held, ending).await;
+    pub async fn release(&self, held: HeldLock, release_mode: ReleaseMode) -> Result<(), Error> {
+        let released = self.give_back(&held, release_mode).await;
         if released.is_err() {
             mutex::lock(&self.given_up).insert(held.lock.nonce);
         }
         released
     }
 
-    async fn give_back(&self, held: &HeldLock, ending: ReleaseMode) -> Result<(), Error> {
+    async fn give_back(&self, held: &HeldLock, release_mode: ReleaseMode) -> Result<(), Error> {
         let key = lock_key(&held.lock.addr);
-        let restored = self.restored(held, ending);
+        let restored = self.restored(held, release_mode);
         let mut version = held.version.clone();
         for _ in 0..2 {
             let done = match &restored {
@@ -237,9 +237,9 @@ impl Locker {
     }
 
     /// Returns the earlier lock that has to be restored, if any.
-    pub(super) fn restored(&self, held: &HeldLock, ending: ReleaseMode) -> Option<Lock> {
+    pub(super) fn restored(&self, held: &HeldLock, release_mode: ReleaseMode) -> Option<Lock> {
         let previous = held.previous.as_deref()?;
-        let keep = match (ending, previous.kind) {
+        let keep = match (release_mode, previous.kind) {
             (ReleaseMode::Done, _) | (ReleaseMode::Written, LockKind::Lock) => false,
             (ReleaseMode::Nothing, _) if previous.txn.is_some() => true,
             (_, LockKind::Reservation) => self.lease_status(previous) != LeaseStatus::Stale,

@@ -25,7 +25,7 @@ impl PreviewedTurn<'_> {
     /// # Errors
     /// Fails if a newer job has started, or if the state can't be read or written.
     pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
-        let Some(claim) = NewestClaim::new(self.rank(), self.preview, None) else {
+        let Some(claim) = NewestClaim::new(self.job_order(), self.preview, None) else {
             return Ok(false);
         };
         Ok(claim.mark(self.locker, now).await? && self.is_overtaken(rules).await?)
@@ -43,7 +43,7 @@ impl PreviewedTurn<'_> {
         // The locks come first, so that an apply which ends in between shows in the records.
         let listing = locker.lock_listing().await?;
         let running = locker.running_applies(&listing).await;
-        let (older, _) = self.rank().split_older(running);
+        let (older, _) = self.job_order().split_older(running);
         Ok(!older.is_empty()
             || has_missed(locker, rules, preview, listing).await?
             || self.has_newer_records().await?)
@@ -74,10 +74,10 @@ impl PreviewedTurn<'_> {
     /// # Errors
     /// Fails if the mark can't be written.
     pub async fn finish(&self) -> Result<(), RunError> {
-        note_finished(self.rank(), self.locker, self.preview).await
+        note_finished(self.job_order(), self.locker, self.preview).await
     }
 
-    fn rank(&self) -> JobOrder<'_> {
+    fn job_order(&self) -> JobOrder<'_> {
         JobOrder {
             trunk: self.trunk,
             holder: self.locker.holder(),

@@ -66,7 +66,7 @@ impl Previewer<'_> {
         }
 
         let mut planned = self.plan_as_job(&project)?;
-        preview.markable = Some(MarkInputs::of(&planned));
+        preview.mark_inputs = Some(MarkInputs::of(&planned));
         self.complete_reads(&planned, &mut preview.reads)?;
         preview.past = RootHistory::of(&planned);
         preview.objects = HandoverObjects::of(&planned)?;

@@ -49,7 +49,7 @@ impl StateEditor {
         let ExportContents {
             records,
             outputs,
-            restored,
+            tfstate_extras,
         } = ExportContents::read(context, &state, next_stamp(context, &state)?)?;
         context.storage.refuse_during_apply(&state, "apply")?;
 
@@ -59,7 +59,7 @@ impl StateEditor {
             names,
             outputs: renamed_outputs,
             providers,
-        } = tfstate::export(&records, &outputs, &restored, &context.commands())?;
+        } = tfstate::export(&records, &outputs, &tfstate_extras, &context.commands())?;
 
         // The user may not know that pravo has written a file of that name by itself.
         let target = context.root.join(path);
@@ -109,7 +109,7 @@ impl StateEditor {
 pub(super) struct ExportContents {
     records: Vec<Record>,
     outputs: Outputs,
-    restored: TfstateExtras,
+    tfstate_extras: TfstateExtras,
 }
 
 impl ExportContents {
@@ -121,7 +121,7 @@ impl ExportContents {
         if let Some(folder) = context.folder() {
             folder.add_written_hosts(&mut stamp);
         }
-        let restored = TfstateExtras {
+        let tfstate_extras = TfstateExtras {
             is_terraform: sync_of(state).is_some(),
             dialect: sync_of(state)
                 .map(|it| dialect_for_export(context, it))
@@ -139,20 +139,25 @@ impl ExportContents {
         Ok(Self {
             records,
             outputs,
-            restored,
+            tfstate_extras,
         })
     }
 
     /// Returns the text of the state file, with another serial number.
     pub(super) fn text_at(&mut self, context: &Context, serial: u64) -> Result<String, Error> {
-        self.restored.stamp.serial = serial;
+        self.tfstate_extras.stamp.serial = serial;
         self.text(context)
     }
 
     /// Returns the text of the state file.
     pub(super) fn text(&self, context: &Context) -> Result<String, Error> {
         let records = Vec::from_iter(&self.records);
-        let export = tfstate::export(&records, &self.outputs, &self.restored, &context.commands())?;
+        let export = tfstate::export(
+            &records,
+            &self.outputs,
+            &self.tfstate_extras,
+            &context.commands(),
+        )?;
         Ok(json::pretty(&export.file))
     }
 }

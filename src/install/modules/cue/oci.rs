@@ -3,7 +3,7 @@
 use super::CueModuleRequest;
 use super::routes::Location;
 use crate::error::InstallError;
-use crate::web::{SILENCE, innermost, is_safe};
+use crate::http_client::{SILENCE, innermost, is_safe};
 use crate::{Event, Installer};
 use futures_util::TryStreamExt;
 use oci_client::client::{ClientConfig, ClientProtocol};

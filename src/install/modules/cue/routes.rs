@@ -1,7 +1,7 @@
 //! Reads `CUE_REGISTRY`, which says in which registry and under which name each module is kept.
 
 use super::Settings;
-use crate::web::is_safe;
+use crate::http_client::is_safe;
 use pravo_model::hash::hex;
 use pravo_provider::package::sha256;
 use serde::Deserialize;

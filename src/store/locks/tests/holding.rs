@@ -82,12 +82,12 @@ async fn a_command_that_has_not_begun_is_looked_at_for_three_seconds() {
 async fn a_run_that_is_stopped_takes_no_more_locks_and_gives_back_what_it_has() {
     let scene = Scene::new().await;
     let one = scene.command(1, "u");
-    let purpose = apply("T1");
-    purpose
+    let options = apply("T1");
+    options
         .stopped
         .store(true, std::sync::atomic::Ordering::Relaxed);
     let many: BTreeSet<Address> = (0..100).map(|at| address(&format!("r[{at}]"))).collect();
-    let refusal = one.acquire_all(&many, &purpose).await;
+    let refusal = one.acquire_all(&many, &options).await;
     assert!(matches!(refusal, Err(LockError::State(Error::Stopped))));
     assert!(scene.lock_keys().is_empty());
     assert!(scene.memory.operations() < 10, "one lock was tried");
@@ -100,11 +100,11 @@ async fn timeout_waits_for_a_run_as_well() {
     let held = one.acquire_all(&set(&["a"]), &apply("T1")).await.unwrap();
     let mut open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
-    let purpose = LockOptions {
+    let options = LockOptions {
         timeout: Duration::from_secs(60),
         ..apply("T2")
     };
-    let waiting = tokio::spawn(async move { two.acquire_all(&set(&["a"]), &purpose).await });
+    let waiting = tokio::spawn(async move { two.acquire_all(&set(&["a"]), &options).await });
     tokio::time::sleep(Duration::from_secs(30)).await;
     open.finish(Status::Applied, "", scene.now()).await.unwrap();
     one.release_all(held, ReleaseMode::Done).await.unwrap();

@@ -85,11 +85,11 @@ async fn a_held_node_has_one_writer_in_a_directory() {
         let (locker, inside) = (scene.command(pid, "u"), Arc::clone(&inside));
         writers.spawn(async move {
             for _ in 0..rounds {
-                let purpose = LockOptions {
+                let options = LockOptions {
                     timeout: Duration::from_secs(120),
                     ..LockOptions::default()
                 };
-                let held = locker.acquire_all(&set(&["a"]), &purpose).await.unwrap();
+                let held = locker.acquire_all(&set(&["a"]), &options).await.unwrap();
                 assert_eq!(inside.fetch_add(1, Ordering::SeqCst), 0);
                 let stored = locker.state().record(&address("a")).await.unwrap().unwrap();
                 let mut next = stored.value.clone();

@@ -45,13 +45,13 @@ async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
         .await
         .unwrap();
     let reserved = scene.lock_of("a").await;
-    for ending in [ReleaseMode::Nothing, ReleaseMode::Written] {
+    for release_mode in [ReleaseMode::Nothing, ReleaseMode::Written] {
         let held = alice
             .acquire(&address("a"), &LockOptions::default())
             .await
             .unwrap();
         assert_eq!(scene.lock_of("a").await.unwrap().kind, LockKind::Lock);
-        alice.release(held, ending).await.unwrap();
+        alice.release(held, release_mode).await.unwrap();
         assert_eq!(scene.lock_of("a").await, reserved);
     }
     let held = alice

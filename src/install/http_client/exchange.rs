@@ -22,7 +22,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
 pub(crate) struct HttpRequest<'a> {
     pub(crate) method: Method,
     pub(crate) url: Url,
-    pub(crate) login: CredentialScope<'a>,
+    pub(crate) credential_scope: CredentialScope<'a>,
     /// They may hold a login, so they are not sent on to another host.
     pub(crate) headers: HeaderMap,
     pub(crate) body: Vec<u8>,
@@ -97,7 +97,7 @@ impl HttpClient<'_> {
             request = request.body(call.body.clone()).timeout(WRITE_TIMEOUT);
         }
 
-        let credential = self.tokens.of(url, call.login);
+        let credential = self.tokens.of(url, call.credential_scope);
         if let Some(Credential::Bearer(token)) =
             credential.map_err(|it| RequestError::new(&call.url, it))?
         {

@@ -183,9 +183,9 @@ impl<'a> HttpClient<'a> {
     pub(crate) fn json<T: DeserializeOwned>(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
     ) -> Result<(Url, T), RequestError> {
-        let (url, bytes) = self.bytes(url, login)?;
+        let (url, bytes) = self.bytes(url, credential_scope)?;
         let document = serde_json::from_slice(&bytes).map_err(|error| {
             RequestError::new(&url, format!("returned an unexpected response: {error}"))
         })?;
@@ -196,9 +196,9 @@ impl<'a> HttpClient<'a> {
     pub(crate) fn bytes(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
     ) -> Result<(Url, Vec<u8>), RequestError> {
-        let (url, _, bytes) = self.document(url, login)?;
+        let (url, _, bytes) = self.document(url, credential_scope)?;
         Ok((url, bytes))
     }
 
@@ -206,10 +206,10 @@ impl<'a> HttpClient<'a> {
     pub(crate) fn document(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
     ) -> Result<(Url, HeaderMap, Vec<u8>), RequestError> {
         let read = || {
-            let (url, response) = self.open(url, login, HeaderMap::new())?;
+            let (url, response) = self.open(url, credential_scope, HeaderMap::new())?;
             let headers = response.headers().clone();
             let mut bytes = Vec::new();
             let read = response.take(DOCUMENT + 1).read_to_end(&mut bytes);
@@ -237,7 +237,7 @@ impl<'a> HttpClient<'a> {
     pub(crate) fn download(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<(), RequestError> {
@@ -246,7 +246,7 @@ impl<'a> HttpClient<'a> {
             let failed =
                 |error: io::Error| RequestError::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
-            let Err(fault) = self.piece(url, login, file, before, progress) else {
+            let Err(fault) = self.piece(url, credential_scope, file, before, progress) else {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
@@ -260,7 +260,7 @@ impl<'a> HttpClient<'a> {
     fn piece(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
         file: &mut File,
         mut have: u64,
         progress: &mut dyn FnMut(u64, Option<u64>),
@@ -272,7 +272,7 @@ impl<'a> HttpClient<'a> {
         {
             headers.insert(RANGE, range);
         }
-        let (url, mut response) = match self.open(url, login, headers) {
+        let (url, mut response) = match self.open(url, credential_scope, headers) {
             Err(fault) if fault.status == Some(416) => {
                 // The existing bytes are not the start of the server's file.
                 file.set_len(0).map_err(failed)?;
@@ -310,13 +310,13 @@ impl<'a> HttpClient<'a> {
     fn open(
         &self,
         url: &Url,
-        login: CredentialScope<'_>,
+        credential_scope: CredentialScope<'_>,
         headers: HeaderMap,
     ) -> Result<(Url, Response), RequestError> {
         let mut url = url.clone();
         for _ in 0..=REDIRECTS {
             let mut request = self.client.get(url.clone()).headers(headers.clone());
-            let credential = self.tokens.of(&url, login);
+            let credential = self.tokens.of(&url, credential_scope);
             let credential = credential.map_err(|problem| RequestError::new(&url, problem))?;
             match &credential {
                 Some(Credential::Bearer(token)) => request = request.bearer_auth(&token.0),
@@ -337,13 +337,18 @@ impl<'a> HttpClient<'a> {
                 return if response.status().is_success() {
                     Ok((url, response))
                 } else {
-                    Err(refused(&url, &response, login, credential.is_some()))
+                    Err(refused(
+                        &url,
+                        &response,
+                        credential_scope,
+                        credential.is_some(),
+                    ))
                 };
             };
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
             // Anything that is read without credentials has a signed checksum, so its transport
             // need not be safe.
-            let needs_tls = is_safe(&url) && !matches!(login, CredentialScope::None);
+            let needs_tls = is_safe(&url) && !matches!(credential_scope, CredentialScope::None);
             let next = next.filter(|next| is_safe(next) || !needs_tls && next.scheme() == "http");
             url =
                 next.ok_or_else(|| RequestError::new(&url, "sends on to an address without TLS"))?;
@@ -422,7 +427,7 @@ fn start(response: &Response) -> Option<u64> {
 fn refused(
     url: &Url,
     response: &Response,
-    login: CredentialScope<'_>,
+    credential_scope: CredentialScope<'_>,
     known: bool,
 ) -> RequestError {
     let status = response.status();
@@ -431,13 +436,13 @@ fn refused(
         408 | 500..=599 => Retryable::Busy(None),
         _ => Retryable::Never,
     };
-    let host = match login {
+    let host = match credential_scope {
         CredentialScope::Registry { host, service } if service.origin() == url.origin() => {
             host.to_owned()
         }
         _ => host(url).unwrap_or_default(),
     };
-    let advice = match (status.as_u16(), login, known) {
+    let advice = match (status.as_u16(), credential_scope, known) {
         (401 | 403, CredentialScope::None, _) => String::new(),
         (401 | 403, CredentialScope::Netrc, true) => {
             format!("; is the login for {host} in .netrc still valid?")

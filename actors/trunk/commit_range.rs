@@ -56,23 +56,23 @@ impl CommitRange {
 
 impl TrunkOptions {
     /// Returns the history that the job of `holder` has to read, if there is any.
-    pub fn stretch(&self, holder: &Holder, newest: &NewestJobMark) -> Option<CommitRange> {
-        let rank = JobOrder {
+    pub fn commit_range(&self, holder: &Holder, newest: &NewestJobMark) -> Option<CommitRange> {
+        let job_order = JobOrder {
             trunk: self,
             holder,
         };
 
         // With `-allow-older` a low number says nothing, since the numbers may have started again.
-        if !self.allows_older && rank.refuse_if_superseded(newest).is_err() {
+        if !self.allows_older && job_order.refuse_if_superseded(newest).is_err() {
             return None;
         }
-        let stretch = rank.stretch(newest);
+        let commit_range = job_order.commit_range(newest);
 
         // A job that is in turn skips nothing, unless a failed apply before it has left moves
         // undone. And a job behind the last finished one has no commits between the two.
-        let is_empty = stretch.is_next && stretch.attempts.iter().all(|it| it.is_broken);
-        let is_late = || !self.allows_older && rank.is_older_than(&stretch.finished);
-        (!is_empty && !is_late()).then_some(stretch)
+        let is_empty = commit_range.is_next && commit_range.attempts.iter().all(|it| it.is_broken);
+        let is_late = || !self.allows_older && job_order.is_older_than(&commit_range.finished);
+        (!is_empty && !is_late()).then_some(commit_range)
     }
 
     /// Returns the mark with a note that the job of `holder` has run.
@@ -82,23 +82,23 @@ impl TrunkOptions {
         old: &NewestJobMark,
         has_plan_failed: bool,
     ) -> NewestJobMark {
-        let rank = JobOrder {
+        let job_order = JobOrder {
             trunk: self,
             holder,
         };
-        let stretch = rank.stretch(old);
+        let commit_range = job_order.commit_range(old);
         let mut new = old.clone();
 
         // Nobody looks back beyond the last finished job, so an earlier attempt needs no note.
         let Some(number) = holder
             .sequence
-            .filter(|it| Some(*it) > stretch.finished.number)
+            .filter(|it| Some(*it) > commit_range.finished.number)
         else {
             return new;
         };
 
         // A job that runs too early may fail just because the earlier commits are not applied.
-        let is_next = stretch.is_next || stretch.merges_drafts;
+        let is_next = commit_range.is_next || commit_range.merges_drafts;
 
         // If a first run has begun to apply, a second run whose plan fails must not hide that.
         let was_sound = old
@@ -108,7 +108,7 @@ impl TrunkOptions {
         new.attempts.retain(|it| it.number != number);
         new.attempts.push(UnfinishedJob {
             number,
-            commit: rank.commit().map(str::to_owned),
+            commit: job_order.commit().map(str::to_owned),
             is_next,
             is_broken: has_plan_failed && is_next && !was_sound,
         });
@@ -121,7 +121,7 @@ impl TrunkOptions {
 }
 
 impl JobOrder<'_> {
-    fn stretch(self, newest: &NewestJobMark) -> CommitRange {
+    fn commit_range(self, newest: &NewestJobMark) -> CommitRange {
         let last = newest.last_finished().unwrap_or_default();
         let mut finished = last.clone();
 
