@@ -195,6 +195,7 @@ fn the_guides_on_providers_formats_and_agents_can_be_followed() {
     check("docs/guides/providers.md");
     check("docs/guides/formats.md");
     check("docs/guides/agents.md");
+    check("docs/guides/viewer.md");
 }
 
 #[test]
