@@ -20,6 +20,25 @@ const SECRET: &str = "hush-4711";
 /// A line that the console echoes. It sets the answer apart from earlier warnings.
 const MARKER: &str = "\"=== answer ===\"\n";
 
+/// The calls that fail in the recorded release and work in OpenTofu 1.13, whose values were not
+/// recorded. pravo evaluates them, except where `try` or `can` asks whether they fail.
+const LATER_CALLS: [(&str, &str); 14] = [
+    (r#"contains(["a", null], var.none)"#, "true"),
+    ("contains(var.names, null)", "false"),
+    ("assumeequal(1, 1)", "1"),
+    ("assumenotnull(1)", "1"),
+    (r#"assumestringprefix("ab", "a")"#, r#""ab""#),
+    ("assumelistlength(tolist([7]), 1, 2)[0]", "7"),
+    ("assumelistlengthmin(tolist([7]), 0)[0]", "7"),
+    ("assumelistlengthmax(tolist([7]), 2)[0]", "7"),
+    ("assumemaplength(tomap({a = 7}), 1, 2).a", "7"),
+    ("assumemaplengthmin(tomap({a = 7}), 0).a", "7"),
+    ("assumemaplengthmax(tomap({a = 7}), 2).a", "7"),
+    ("one(assumesetlength(toset([7]), 1, 2))", "7"),
+    ("one(assumesetlengthmin(toset([7]), 0))", "7"),
+    ("one(assumesetlengthmax(toset([7]), 2))", "7"),
+];
+
 static DOCUMENT: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_slice(&fs::read(data_path(FILE)).unwrap()).unwrap());
 
@@ -28,10 +47,10 @@ fn cases() -> &'static [Value] {
 }
 
 pub(crate) fn checks() -> Vec<Trial> {
-    let mut trials = vec![trial(
-        "every_function_has_a_case",
-        every_function_has_a_case,
-    )];
+    let mut trials = vec![
+        trial("every_function_has_a_case", every_function_has_a_case),
+        trial("later_calls_work", later_calls_work),
+    ];
     for case in cases() {
         let name = case["name"].as_str().unwrap().replace('/', "::");
         trials.push(trial(&format!("expressions::{name}"), || check(case)));
@@ -44,6 +63,11 @@ fn check(case: &Value) {
     let expression = case["expr"].as_str().unwrap();
 
     if case.get("error").is_some() {
+        let expression = &if LATER_CALLS.iter().any(|(call, _)| *call == expression) {
+            format!("try({expression})")
+        } else {
+            expression.to_owned()
+        };
         let failure = evaluate(&program, expression).expect_err(expression);
         let is_leaked = case["hides_secret"] == true && failure.printed().contains(SECRET);
         assert!(!is_leaked, "{expression} prints the secret");
@@ -63,6 +87,14 @@ fn check(case: &Value) {
     }
 }
 
+fn later_calls_work() {
+    let program = prepare(PRAVO, &Value::Null);
+    for (call, value) in LATER_CALLS {
+        let actual = evaluate(&program, call).map_err(|it| it.stderr);
+        assert_eq!(actual.as_deref(), Ok(value), "{call}");
+    }
+}
+
 /// A function has a case if an expression with a value calls it, or a root does.
 fn every_function_has_a_case() {
     let roots = Case::all("roots");
@@ -73,7 +105,8 @@ fn every_function_has_a_case() {
     let with_value = cases().iter().filter(|it| it.get("value").is_some());
     let sources = with_value
         .map(|it| it["expr"].as_str().unwrap())
-        .chain(files);
+        .chain(files)
+        .chain(LATER_CALLS.map(|(call, _)| call));
 
     let call = Regex::new(r"(\w+)\(").unwrap();
     let calls = sources.flat_map(|text| call.captures_iter(text));
