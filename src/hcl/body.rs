@@ -68,7 +68,8 @@ impl Parser<'_> {
         let mut labels = Vec::new();
         while !self.eat("{")? {
             let start = self.offset();
-            if self.peek() == Some('=') && !labels.is_empty() {
+            let value = self.rest().strip_prefix('=').map(str::trim_start);
+            if value.is_some_and(|it| it.starts_with('{')) && !labels.is_empty() {
                 return self.fail("a block has no \"=\" before its \"{\"");
             }
             labels.push(if self.peek() == Some('"') {
