@@ -28,9 +28,9 @@ pub(super) fn may_import_more(context: &Context, snapshot: &Snapshot, changed: &
     let located = snapshot.located();
     let modules = changed
         .iter()
+        .filter(|file| file.parent().is_some_and(|it| located.contains(it)))
         .filter(has_imports)
-        .filter_map(|it| it.parent())
-        .filter(|it| located.contains(*it));
+        .filter_map(|it| it.parent());
 
     modules.chain([&*context.root]).any(|directory| {
         let own = imports_in(directory).unwrap_or_default();
