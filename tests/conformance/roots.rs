@@ -40,8 +40,13 @@ pub(crate) fn take_over(case: &Case) {
         }
     }
 
-    check_steps(case, &mut program, 1);
     assert_eq!(program.world.read("root/terraform.tfstate"), state);
+
+    // Applies keep a local file up to date, so OpenTofu finds just what the destroy has left.
+    check_steps(case, &mut program, 1);
+    let left = program.succeed("state list", &[]);
+    program.executable = "tofu".to_owned();
+    assert_eq!(program.succeed("state list", &[]), left);
 }
 
 pub(crate) fn record(case: &Case) {

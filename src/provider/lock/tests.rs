@@ -58,7 +58,7 @@ fn a_broken_lock_file_says_where() {
 #[test]
 fn checksums_are_kept_for_as_long_as_the_version_is() {
     let mut lock = Lock::parse(WRITTEN).unwrap();
-    let aws = Source::parse("registry.terraform.io/hashicorp/aws").unwrap();
+    let aws = Source::parse("registry.opentofu.org/hashicorp/aws").unwrap();
     let entry = |version: &str, hash: &str| Locked {
         version: Version::parse(version).unwrap(),
         constraint: Constraint::default(),
@@ -77,6 +77,12 @@ fn checksums_are_kept_for_as_long_as_the_version_is() {
     assert_eq!(lock.to_string().matches("hashicorp/aws").count(), 1);
     lock.set(&aws, entry("5.2.0", "h1:new="));
     assert_eq!(hashes(&lock), ["h1:new="]);
+
+    // Another registry has other builds of that version.
+    let of_other_host = Source::parse("registry.terraform.io/hashicorp/aws").unwrap();
+    lock.set(&of_other_host, entry("5.2.0", "h1:theirs="));
+    assert_eq!(hashes(&lock), ["h1:theirs="]);
+    assert_eq!(lock.to_string().matches("hashicorp/aws").count(), 1);
 }
 
 #[test]

@@ -94,9 +94,15 @@ fn import_paths_lead_to_sources_and_back() {
     ] {
         assert_eq!(source_of_import(path), None, "{path}");
     }
-    for source in ["null", "a/b", "h/../t", "h/n/", "h/n/t/x", "h:1/n/t"] {
+    for source in ["null", "a/b", "h/../t", "h/n/", "h/n/t/x", "h:x/n/t"] {
         assert!(import_path(source).is_err(), "{source}");
     }
+
+    // A Terraform folder may name a registry with a port, and keeps its schemas under this path.
+    assert_eq!(
+        import_path("h:1/n/t").unwrap(),
+        "pravo.dev/providers/h:1/n/t"
+    );
 }
 
 #[test]
