@@ -285,20 +285,19 @@ impl Host for EvaluatorHost<'_> {
             return None;
         }
         let vertex = self.ev.node(x);
-        let arcs = || vertex.arcs().iter().map(|a| self.ev.node(*a));
-        let fields = arcs()
-            .filter(|a| a.label().is_string())
-            .filter(|a| !matches!(a.arc(), ArcType::Optional | ArcType::Required))
-            .count();
-        let constraints = arcs()
-            .filter(|a| a.label().is_regular() && a.arc() != ArcType::Member)
-            .count();
-        let open = !vertex.is_closed_struct() || !vertex.patterns().is_empty();
-        Some(StructShape {
-            fields,
-            constraints,
-            open,
-        })
+        let mut shape = StructShape {
+            fields: 0,
+            constraints: 0,
+            open: !vertex.is_closed_struct() || !vertex.patterns().is_empty(),
+        };
+        for field in vertex.arcs().iter().map(|it| self.ev.node(*it)) {
+            match field.arc() {
+                _ if !field.label().is_string() => {}
+                ArcType::Member => shape.fields += 1,
+                _ => shape.constraints += 1,
+            }
+        }
+        Some(shape)
     }
 
     fn fields(&mut self, value: Handle) -> Option<Vec<(String, Handle)>> {
@@ -330,7 +329,7 @@ impl Host for EvaluatorHost<'_> {
             return Equality::Different;
         }
         match self.ev.view().plain_default(b).data {
-            Of::Vertex(x) if !self.is_final(x) => Equality::SoFar,
+            Of::Vertex(x) if self.can_grow(x) => Equality::SoFar,
             Of::Vertex(_) => Equality::Final,
             _ if self.ev.view().is_concrete(b) => Equality::Final,
             _ => Equality::SoFar,
@@ -477,36 +476,30 @@ impl Host for EvaluatorHost<'_> {
 }
 
 impl EvaluatorHost<'_> {
-    /// Returns true if nothing can be added to a value: it is a scalar, or is closed and all its
-    /// fields are final. Optional fields that fail do not count.
-    fn is_final(&mut self, v: VId) -> bool {
-        deeper(|| {
-            let v = self.ev.deref(v);
-            let x = self.ev.node(v);
-            match x.base().data {
-                Of::Struct if !self.ev.node(v).is_closed_struct() => return false,
-                Of::List(true) => return false,
-                Of::Struct | Of::List(_) => {}
-                Of::Err(_) => return true,
-                _ => return self.ev.view().is_concrete(x.base()),
+    /// Returns true if unification could still add data anywhere in a value.
+    fn can_grow(&mut self, value: VId) -> bool {
+        let mut parts = vec![value];
+        while let Some(part) = parts.pop() {
+            let is_absent = part != value && self.ev.node(part).arc() != ArcType::Member;
+            if is_absent {
+                self.ev.finalize(part);
             }
-            let arcs = x.arcs().to_vec();
-            arcs.into_iter().all(|a| self.is_final_field(a))
-        })
-    }
 
-    fn is_final_field(&mut self, a: VId) -> bool {
-        let x = self.ev.node(a);
-        let (label, arc) = (x.label(), x.arc());
-        if !label.is_regular() {
-            return true;
-        }
-        if arc > ArcType::Member {
-            self.ev.finalize(a);
-            if !self.ev.node(a).is_error() {
-                return false;
+            let node = self.ev.node(self.ev.deref(part));
+            let has_room = match node.base().data {
+                // A field such as `name?: _|_` can never be set.
+                Of::Err(_) => continue,
+                Of::Struct => !node.is_closed_struct(),
+                Of::List(is_open) => is_open,
+                _ => !self.ev.view().is_concrete(node.base()),
+            };
+            if has_room || is_absent {
+                return true;
             }
+
+            let fields = node.arcs().iter().rev();
+            parts.extend(fields.filter(|it| self.ev.node(**it).label().is_regular()));
         }
-        self.is_final(a)
+        false
     }
 }

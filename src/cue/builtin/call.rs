@@ -5,6 +5,10 @@ use super::kind::Kind;
 use super::registry::Function;
 use crate::number::{Decimal, Number};
 use num_bigint::BigInt;
+use std::ops::RangeInclusive;
+
+const MAX_32: i128 = u32::MAX as i128;
+const MAX_64: i128 = u64::MAX as i128;
 
 /// Kinds of values with members.
 const COMPOSITE: Kind = Kind(Kind::LIST.0 | Kind::STRUCT.0);
@@ -98,48 +102,45 @@ impl Call<'_> {
         )
     }
 
-    fn wrong_type(&mut self, i: usize, wanted: &str, cause: Option<String>) -> Failure {
+    /// Returns the failure for an argument that is no concrete value of these kinds.
+    fn refuse(&mut self, i: usize, kinds: Kind) -> Failure {
         let handle = self.handle(i);
-        if let Some(error) = self.host.error(handle) {
-            return Failure::Error(error);
+        match self.host.error(handle) {
+            Some(error) => Failure::Error(error),
+            None => self.misfit(handle, kinds),
         }
-        let (text, kind) = (self.host.text(handle), self.host.kind(handle));
-        let cause = cause.map_or_else(String::new, |c| format!(": {c}"));
-        let text = format!("cannot use {text} (type {kind}) as {wanted} in argument {i}{cause}");
-        Failure::Error(self.host.placed_fault(text, Some(handle), false))
     }
 
-    fn scalar(&mut self, i: usize, kinds: Kind, wanted: &str) -> Converted<Scalar> {
+    fn scalar(&mut self, i: usize) -> Option<Scalar> {
         let handle = self.handle(i);
-        if let Some(error) = self.host.error(handle) {
-            return Err(Failure::Error(error));
+        match self.host.error(handle) {
+            Some(_) => None,
+            None => self.host.scalar(handle),
         }
-        if let Some(scalar) = self.host.scalar(handle) {
-            return Ok(scalar);
-        }
+    }
+
+    fn out_of_range(&mut self, i: usize, target: &str) -> Failure {
+        let handle = self.handle(i);
         let kind = self.host.kind(handle);
-        if kind.meets(kinds) {
-            return Err(self.lacking(format!("non-concrete value {kind}"), handle));
-        }
-        let text = self.host.text(handle);
-        let cause = format!("cannot use value {text} (type {kind}) as {kinds}");
-        Err(self.wrong_type(i, wanted, Some(cause)))
+        let value = self.host.text(handle);
+        let text = format!("{kind} {value} overflows {target} in argument {i}");
+        Failure::Error(self.host.placed_fault(text, None, false))
     }
 
     /// Returns an argument as a string.
     pub fn string(&mut self, i: usize) -> Converted<String> {
-        match self.scalar(i, Kind::STRING, "string")? {
-            Scalar::String(text) => Ok(text),
-            _ => Err(self.wrong_type(i, "string", None)),
+        match self.scalar(i) {
+            Some(Scalar::String(text)) => Ok(text),
+            _ => Err(self.refuse(i, Kind::STRING)),
         }
     }
 
     /// Returns an argument as bytes. It may also be a string.
     pub fn bytes(&mut self, i: usize) -> Converted<Vec<u8>> {
-        match self.scalar(i, Kind(Kind::STRING.0 | Kind::BYTES.0), "bytes")? {
-            Scalar::String(text) => Ok(text.into_bytes()),
-            Scalar::Bytes(bytes) => Ok(bytes),
-            _ => Err(self.wrong_type(i, "bytes", None)),
+        match self.scalar(i) {
+            Some(Scalar::String(text)) => Ok(text.into_bytes()),
+            Some(Scalar::Bytes(bytes)) => Ok(bytes),
+            _ => Err(self.refuse(i, Kind::STRING | Kind::BYTES)),
         }
     }
 
@@ -150,17 +151,17 @@ impl Call<'_> {
 
     /// Returns an argument as a bool.
     pub fn bool(&mut self, i: usize) -> Converted<bool> {
-        match self.scalar(i, Kind::BOOL, "bool")? {
-            Scalar::Bool(value) => Ok(value),
-            _ => Err(self.wrong_type(i, "bool", None)),
+        match self.scalar(i) {
+            Some(Scalar::Bool(value)) => Ok(value),
+            _ => Err(self.refuse(i, Kind::BOOL)),
         }
     }
 
     /// Returns an argument as a number.
     pub fn number(&mut self, i: usize) -> Converted<Number> {
-        match self.scalar(i, Kind::NUMBER, "Decimal")? {
-            Scalar::Number(number) => Ok(number),
-            _ => Err(self.wrong_type(i, "Decimal", None)),
+        match self.scalar(i) {
+            Some(Scalar::Number(number)) => Ok(number),
+            _ => Err(self.refuse(i, Kind::NUMBER)),
         }
     }
 
@@ -171,76 +172,51 @@ impl Call<'_> {
 
     /// Returns an argument as a 64-bit float. Fails if it is too large.
     pub fn float(&mut self, i: usize) -> Converted<f64> {
-        let number = match self.scalar(i, Kind::NUMBER, "float64")? {
-            Scalar::Number(number) => number,
-            _ => return Err(self.wrong_type(i, "float64", None)),
-        };
-        let value = number.value.to_f64();
-        if value.is_infinite() && number.value.is_finite() {
-            let way = if value > 0.0 {
-                "the number is above the range of its parameter"
-            } else {
-                "the number is below the range of its parameter"
-            };
-            return Err(self.wrong_type(i, "float64", Some(way.to_owned())));
+        let exact = self.decimal(i)?;
+        let value = exact.to_f64();
+        if value.is_infinite() && exact.is_finite() {
+            return Err(self.out_of_range(i, "float64"));
         }
         Ok(value)
     }
 
-    fn integer(&mut self, i: usize, wanted: &str) -> Converted<BigInt> {
-        match self.scalar(i, Kind::INT, wanted)? {
-            Scalar::Number(number) if number.is_int() => match number.value.to_bigint() {
-                Some(value) => Ok(value),
-                None => Err(self.wrong_type(i, wanted, None)),
-            },
-            _ => Err(self.wrong_type(i, wanted, None)),
-        }
-    }
-
     /// Returns an argument as an integer of any size.
     pub fn bigint(&mut self, i: usize) -> Converted<BigInt> {
-        self.integer(i, "int")
-    }
-
-    fn sized(&mut self, i: usize, bits: u64, name: &str) -> Converted<i64> {
-        let value = self.integer(i, name)?;
-        match i64::try_from(&value) {
-            Ok(small) if value.bits() <= bits => Ok(small),
-            _ if value.bits() <= bits => Ok(nearest(&value)),
-            _ => Err(self.overflow(&value, i, name)),
+        match self.scalar(i) {
+            Some(Scalar::Number(number)) if number.is_int() => number
+                .value
+                .to_bigint()
+                .ok_or_else(|| self.out_of_range(i, "int")),
+            _ => Err(self.refuse(i, Kind::INT)),
         }
     }
 
-    fn overflow(&mut self, value: &BigInt, i: usize, name: &str) -> Failure {
-        let text = format!("int {value} overflows {name} in argument {i}");
-        Failure::Error(self.host.placed_fault(text, None, false))
+    fn int_in(&mut self, i: usize, range: RangeInclusive<i128>, target: &str) -> Converted<i128> {
+        match i128::try_from(self.bigint(i)?) {
+            Ok(value) if range.contains(&value) => Ok(value),
+            _ => Err(self.out_of_range(i, target)),
+        }
     }
 
-    /// Returns an argument as a 64-bit integer.
+    /// Returns an argument as a 64-bit integer. One that needs a 65th bit for its sign is clamped.
     pub fn int(&mut self, i: usize) -> Converted<i64> {
-        self.sized(i, 64, "int64")
+        let value = self.int_in(i, -MAX_64..=MAX_64, "int64")?;
+        Ok(value.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
-    /// Returns an argument that fits a 32-bit integer.
+    /// Returns an argument that has at most 32 bits beside its sign.
     pub fn int32(&mut self, i: usize) -> Converted<i64> {
-        self.sized(i, 32, "int32")
+        Ok(self.int_in(i, -MAX_32..=MAX_32, "int32")? as i64)
     }
 
     /// Returns an argument as a code point, which may be any 32-bit integer.
     pub fn rune(&mut self, i: usize) -> Converted<i64> {
-        self.sized(i, 32, "rune")
+        self.int32(i)
     }
 
     /// Returns an argument as an unsigned 64-bit integer.
     pub fn uint(&mut self, i: usize) -> Converted<u64> {
-        let value = self.integer(i, "uint64")?;
-        if value.sign() == num_bigint::Sign::Minus {
-            return Err(self.wrong_type(i, "uint64", None));
-        }
-        match u64::try_from(&value) {
-            Ok(small) => Ok(small),
-            Err(_) => Err(self.overflow(&value, i, "uint64")),
-        }
+        Ok(self.int_in(i, 0..=MAX_64, "uint64")? as u64)
     }
 
     /// Returns the elements of a list argument, and whether it is open.
@@ -257,7 +233,7 @@ impl Call<'_> {
                 "non-concrete list for argument {i}"
             )));
         }
-        Err(self.wrong_type(i, "list", None))
+        Err(self.misfit(handle, Kind::LIST))
     }
 
     /// Returns the elements of a list.
@@ -328,14 +304,5 @@ impl Call<'_> {
     pub fn data(&mut self, i: usize) -> Converted<Data> {
         let handle = self.concrete(i)?;
         self.host.data(handle, Purpose::Json)
-    }
-}
-
-/// Clamps an integer to 64 bits.
-fn nearest(value: &BigInt) -> i64 {
-    if value.sign() == num_bigint::Sign::Minus {
-        i64::MIN
-    } else {
-        i64::MAX
     }
 }

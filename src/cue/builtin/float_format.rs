@@ -1,34 +1,7 @@
 //! Formats and parses floats in Go's formats: `e`, `f`, `g`, `x` and `b`.
 
-/// Digits of a float: `0.d1d2d3… · 10^point`, without trailing zeros where shortest.
-struct Digits {
-    digits: String,
-    point: i32,
-}
-
-fn scientific(value: f64, precision: Option<usize>, single: bool) -> Digits {
-    let text = match (precision, single) {
-        (None, true) => format!("{:e}", value as f32),
-        (None, false) => format!("{value:e}"),
-        (Some(p), _) => format!("{value:.p$e}"),
-    };
-    let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
-    let digits: String = mantissa.chars().filter(char::is_ascii_digit).collect();
-    let zero = digits.bytes().all(|b| b == b'0');
-    let point = if zero {
-        0
-    } else {
-        exponent.parse::<i32>().unwrap_or(0) + 1
-    };
-    Digits {
-        digits: if zero && precision.is_none() {
-            String::new()
-        } else {
-            digits
-        },
-        point,
-    }
-}
+/// No float has more decimal places than this. Rust's formatter refuses far larger precisions.
+const MAX_PLACES: usize = 1100;
 
 /// Formats a float. A negative `precision` means the fewest digits that read back the same. An
 /// unknown format gives `%` and its letter. Returns `None` if `bits` is neither 32 nor 64.
@@ -54,84 +27,69 @@ pub(crate) fn format_float(value: f64, format: u8, precision: i64, bits: i64) ->
     let limit = usize::try_from(precision).ok();
     let body = match format {
         b'b' => binary(positive, single),
-        b'x' | b'X' => hexadecimal(positive, limit, format),
+        b'x' | b'X' => hexadecimal(positive, limit),
         b'e' | b'E' => {
-            let d = scientific(positive, limit, single);
-            exponent(
-                &d,
-                limit.unwrap_or(d.digits.len().saturating_sub(1)),
-                format,
-            )
+            let (mantissa, power) = scientific(positive, limit, single);
+            format!("{mantissa}e{power:+03}")
         }
         b'f' => fixed(positive, limit, single),
-        b'g' | b'G' => general(positive, limit, format, single),
+        b'g' | b'G' => general(positive, limit, single),
         other => return Some(format!("%{}", char::from(other))),
     };
-    Some(format!("{sign}{body}"))
+
+    let mut text = format!("{sign}{body}");
+    if format.is_ascii_uppercase() {
+        text.make_ascii_uppercase();
+    }
+    Some(text)
 }
 
-fn exponent(d: &Digits, precision: usize, letter: u8) -> String {
-    let mut out = String::new();
-    out.push_str(d.digits.get(..1).unwrap_or("0"));
-    if precision > 0 {
-        out.push('.');
-        let rest = d.digits.get(1..).unwrap_or("");
-        let rest = &rest[..rest.len().min(precision)];
-        out.push_str(rest);
-        out.extend(std::iter::repeat_n('0', precision - rest.len()));
-    }
-    let zero = d.digits.bytes().all(|b| b == b'0');
-    let exponent = if zero { 0 } else { d.point - 1 };
-    let sign = if exponent < 0 { '-' } else { '+' };
-    out.push(char::from(letter));
-    out.push(sign);
-    out.push_str(&format!("{:02}", exponent.unsigned_abs()));
-    out
+/// Returns the mantissa and the power of ten, such as `1.5` and 3 for 1500.
+fn scientific(value: f64, places: Option<usize>, single: bool) -> (String, i64) {
+    let text = match places {
+        Some(places) => format!("{value:.*e}", places.min(MAX_PLACES)),
+        None if single => format!("{:e}", value as f32),
+        None => format!("{value:e}"),
+    };
+    let (mantissa, power) = text.split_once('e').unwrap_or_default();
+    (
+        mantissa.to_owned() + &spare_zeros(places),
+        power.parse().unwrap_or(0),
+    )
 }
 
-fn fixed(value: f64, precision: Option<usize>, single: bool) -> String {
-    match (precision, single) {
-        (Some(p), _) => format!("{value:.p$}"),
-        (None, true) => format!("{}", value as f32),
-        (None, false) => format!("{value}"),
+fn fixed(value: f64, places: Option<usize>, single: bool) -> String {
+    let text = match places {
+        Some(places) => format!("{value:.*}", places.min(MAX_PLACES)),
+        None if single => (value as f32).to_string(),
+        None => value.to_string(),
+    };
+    text + &spare_zeros(places)
+}
+
+fn spare_zeros(places: Option<usize>) -> String {
+    "0".repeat(places.unwrap_or(0).saturating_sub(MAX_PLACES))
+}
+
+/// Formats with some significant digits, by the rule that the C standard gives for `%g`.
+fn general(value: f64, digits: Option<usize>, single: bool) -> String {
+    let digits = digits.map(|it| it.clamp(1, MAX_PLACES));
+    let (mantissa, power) = scientific(value, digits.map(|it| it - 1), single);
+
+    if (-4..digits.unwrap_or(6) as i64).contains(&power) {
+        let places = digits.map(|it| (it as i64 - 1 - power) as usize);
+        without_final_zeros(&fixed(value, places, single)).to_owned()
+    } else {
+        format!("{}e{power:+03}", without_final_zeros(&mantissa))
     }
 }
 
-fn general(value: f64, precision: Option<usize>, letter: u8, single: bool) -> String {
-    let wanted = precision.map(|p| p.max(1));
-    let mut d = scientific(value, wanted.map(|p| p - 1), single);
-    let trimmed = d.digits.trim_end_matches('0').len();
-    d.digits.truncate(trimmed);
-    let count = d.digits.len() as i64;
-    let mut limit = wanted.map_or(6, |p| p as i64);
-    if wanted.is_some() && limit > count && count >= i64::from(d.point) {
-        limit = count;
+fn without_final_zeros(number: &str) -> &str {
+    if number.contains('.') {
+        number.trim_end_matches('0').trim_end_matches('.')
+    } else {
+        number
     }
-    let exponent_value = i64::from(d.point) - 1;
-    if exponent_value < -4 || exponent_value >= limit {
-        return exponent(
-            &d,
-            d.digits.len().saturating_sub(1),
-            if letter == b'g' { b'e' } else { b'E' },
-        );
-    }
-    // Plain digits.
-    let point = d.point;
-    if point <= 0 {
-        if d.digits.is_empty() {
-            return "0".into();
-        }
-        return format!(
-            "0.{}{}",
-            "0".repeat(point.unsigned_abs() as usize),
-            d.digits
-        );
-    }
-    let point = point as usize;
-    if d.digits.len() <= point {
-        return format!("{}{}", d.digits, "0".repeat(point - d.digits.len()));
-    }
-    format!("{}.{}", &d.digits[..point], &d.digits[point..])
 }
 
 /// Splits a float into `mantissa · 2^exponent`.
@@ -156,7 +114,7 @@ fn binary(value: f64, single: bool) -> String {
 }
 
 /// Formats a float as `0x1.8p+01`. Scaling by powers of two is exact, so it can round as a float.
-fn hexadecimal(value: f64, precision: Option<usize>, letter: u8) -> String {
+fn hexadecimal(value: f64, precision: Option<usize>) -> String {
     const ALL_PLACES: usize = 13;
     let places = precision.map_or(ALL_PLACES, |it| it.min(ALL_PLACES));
     let bits = 4 * places as i32 + 1;
@@ -173,12 +131,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, letter: u8) -> String {
     let (first, rest) = digits.split_at(1);
     let rest = rest.trim_end_matches('0');
     let zeros = "0".repeat(precision.unwrap_or(0).saturating_sub(rest.len()));
-    let text = format!("0x{first}.{rest}{zeros}p{power:+03}").replace(".p", "p");
-    if letter == b'X' {
-        text.to_uppercase()
-    } else {
-        text
-    }
+    format!("0x{first}.{rest}{zeros}p{power:+03}").replace(".p", "p")
 }
 
 /// Returns true if the text is a spelling of infinity.

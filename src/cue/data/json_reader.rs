@@ -1,8 +1,8 @@
-//! Parses JSON, with the error messages of Go's decoder.
+//! Parses JSON.
 
 use crate::data::Data;
 use crate::number::parse_literal;
-use crate::text::quote::quote_go;
+use crate::text::quote::{Keep, quote_with};
 
 /// Deepest nesting of arrays and objects.
 const MAX_DEPTH: usize = 10_000;
@@ -10,7 +10,7 @@ const MAX_DEPTH: usize = 10_000;
 /// A JSON syntax error and its offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JsonError {
-    /// The cause in the words of Go's decoder.
+    /// The cause.
     pub text: String,
     /// Offset of the byte in question.
     pub offset: usize,
@@ -20,11 +20,7 @@ type Read<T> = Result<T, JsonError>;
 
 /// Reads one JSON text and nothing after it.
 pub fn read_json(bytes: &[u8]) -> Read<Data> {
-    let mut reader = JsonReader {
-        bytes,
-        at: 0,
-        streaming: false,
-    };
+    let mut reader = JsonReader { bytes, at: 0 };
     let value = reader.value()?;
     reader.blanks();
     match reader.peek() {
@@ -35,11 +31,7 @@ pub fn read_json(bytes: &[u8]) -> Read<Data> {
 
 /// Reads JSON texts one after the other.
 pub fn read_json_stream(bytes: &[u8]) -> Read<Vec<Data>> {
-    let mut reader = JsonReader {
-        bytes,
-        at: 0,
-        streaming: true,
-    };
+    let mut reader = JsonReader { bytes, at: 0 };
     let mut out = Vec::new();
     loop {
         reader.blanks();
@@ -58,7 +50,6 @@ pub fn is_json(bytes: &[u8]) -> bool {
 struct JsonReader<'a> {
     bytes: &'a [u8],
     at: usize,
-    streaming: bool,
 }
 
 /// An array or object that is being read.
@@ -78,38 +69,17 @@ impl JsonReader<'_> {
         }
     }
 
-    /// Returns the error for the current byte. Inside a word, number or escape, the end counts as a
-    /// space.
+    /// Returns the error for the current byte.
     fn unexpected<T>(&self, place: &str) -> Read<T> {
-        let inside = place.contains("literal") && !place.ends_with("string literal")
-            || place.contains("escape");
-        let byte = match self.peek() {
-            Some(byte) => Some(byte),
-            None if inside && !self.streaming => Some(b' '),
-            None => None,
-        };
-        let Some(byte) = byte else {
-            let text = if self.streaming {
-                "unexpected EOF"
-            } else {
-                "the JSON is cut off"
-            };
-            return Err(JsonError {
-                text: text.into(),
-                offset: self.bytes.len(),
-            });
-        };
-        let shown = match byte {
-            b'\'' => r"'\''".to_owned(),
-            b'"' => "'\"'".to_owned(),
-            _ => {
-                // Bytes stand for the character of the same number.
-                let quoted = quote_go(&char::from(byte).to_string());
-                format!("'{}'", &quoted[1..quoted.len() - 1])
+        let text = match self.peek() {
+            Some(byte) => {
+                let shown = quote_with(&char::from(byte).to_string(), '\'', Keep::Printable);
+                format!("invalid character {shown} {place}")
             }
+            None => "the JSON is cut off".to_owned(),
         };
         Err(JsonError {
-            text: format!("invalid character {shown} {place}"),
+            text,
             offset: self.at,
         })
     }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use crate::data::Data;
 use crate::text::base64_text;
+use crate::text::quote::quoted_length;
 
 /// The layout of JSON output.
 #[derive(Clone, Copy, Debug, Default)]
@@ -138,88 +139,47 @@ fn push_string(out: &mut String, text: &str, escape_html: bool) {
     out.push('"');
 }
 
-/// Calls `f` for every byte of a valid JSON text that is not a white space between tokens.
-fn tokens(text: &str, mut f: impl FnMut(&str, bool)) {
-    let (mut in_string, mut escaped) = (false, false);
-    let mut at = 0;
-    let bytes = text.as_bytes();
-    while at < bytes.len() {
-        let start = at;
-        at += 1;
-        if in_string {
-            while at < bytes.len() && !text.is_char_boundary(at) {
-                at += 1;
-            }
-            match bytes[start] {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => in_string = false,
-                _ => {}
-            }
-            f(&text[start..at], true);
-            continue;
-        }
-        match bytes[start] {
-            b' ' | b'\t' | b'\n' | b'\r' => {}
-            b'"' => {
-                in_string = true;
-                f(&text[start..at], true);
-            }
-            _ => f(&text[start..at], false),
-        }
-    }
+const BLANKS: [char; 4] = [' ', '\t', '\n', '\r'];
+
+/// Cuts a valid JSON text into whole strings and single characters, without the white space.
+fn pieces(mut text: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let start = text.trim_start_matches(BLANKS);
+        let length = match start.chars().next()? {
+            '"' => quoted_length(start).unwrap_or(start.len()),
+            other => other.len_utf8(),
+        };
+        text = &start[length..];
+        Some(&start[..length])
+    })
 }
 
 /// Returns a valid JSON text without white space between tokens.
 pub fn compact_json(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    tokens(text, |part, _| out.push_str(part));
-    out
+    pieces(text).collect()
 }
 
 /// Returns a valid JSON text with one token per line, each line but the first starting with
-/// `prefix`.
+/// `prefix`. White space at the end is kept.
 pub fn indent_json(text: &str, prefix: &str, indent: &str) -> String {
     let mut out = String::new();
     let mut depth = 0usize;
-    let mut fresh = false;
-    let line = |out: &mut String, depth: usize| {
-        out.push('\n');
-        out.push_str(prefix);
-        for _ in 0..depth {
-            out.push_str(indent);
+    let mut previous = "";
+
+    for piece in pieces(text) {
+        let follows_opening = matches!(previous, "[" | "{");
+        let is_closing = matches!(piece, "]" | "}");
+        depth = (depth + usize::from(follows_opening)).saturating_sub(is_closing.into());
+
+        // Where both hold, the brackets are empty and stay on one line.
+        if previous == "," || follows_opening != is_closing {
+            out.extend(["\n", prefix]);
+            out.extend(std::iter::repeat_n(indent, depth));
+        } else if previous == ":" {
+            out.push(' ');
         }
-    };
-    tokens(text, |part, in_string| {
-        let closes = !in_string && matches!(part, "]" | "}");
-        if fresh && !closes {
-            depth += 1;
-            line(&mut out, depth);
-        }
-        let was_fresh = std::mem::take(&mut fresh);
-        match part {
-            _ if in_string => out.push_str(part),
-            "{" | "[" => {
-                fresh = true;
-                out.push_str(part);
-            }
-            "," => {
-                out.push(',');
-                line(&mut out, depth);
-            }
-            ":" => out.push_str(": "),
-            "}" | "]" => {
-                if !was_fresh {
-                    depth = depth.saturating_sub(1);
-                    line(&mut out, depth);
-                }
-                out.push_str(part);
-            }
-            _ => out.push_str(part),
-        }
-    });
-    // White space after the text survives.
-    let trailing = text.len() - text.trim_end_matches([' ', '\t', '\n', '\r']).len();
-    out.push_str(&text[text.len() - trailing..]);
-    out
+        out += piece;
+        previous = piece;
+    }
+    out + &text[text.trim_end_matches(BLANKS).len()..]
 }

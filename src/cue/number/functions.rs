@@ -12,6 +12,10 @@ const WORK: u32 = PRECISION + 26;
 const LN10: &str =
     "2.302585092994045684017991454684364207601101488628772976033327900967572609677352480";
 
+/// The natural logarithm of two.
+const LN2: &str =
+    "0.6931471805599453094172321214581765680755001343602552541206800094933936219696947156";
+
 /// Largest argument of the exponential: beyond it the result is out of range.
 const EXP_LIMIT: i64 = 23_000;
 
@@ -85,52 +89,47 @@ impl Decimal {
 
     /// Returns the natural logarithm. Negative numbers have none; that of zero is minus infinity.
     pub fn ln(&self) -> Result<Self> {
-        match self.log_special()? {
-            Some(special) => Ok(special),
-            None => self.ln_exact()?.rounded(PRECISION),
-        }
-    }
-
-    fn log_special(&self) -> Result<Option<Self>> {
-        if self.form == Form::NaN {
-            return Ok(Some(Self::NAN));
-        }
-        if self.sign() < 0 {
-            return Err(ArithmeticError::InvalidOperation);
-        }
-        if self.is_zero() {
-            return Ok(Some(Self::INFINITY.with_sign(true)));
-        }
-        if self.form == Form::Infinite {
-            return Ok(Some(Self::INFINITY));
-        }
-        Ok((self.order(&int(1)).is_eq()).then_some(Self::ZERO))
-    }
-
-    fn ln_exact(&self) -> Result<Self> {
-        let near = sub(self, &int(1))?
-            .abs()
-            .order(&Self::from_parts(1, -1))
-            .is_le();
-        if near {
-            return ln_near_one(self);
-        }
-        // To [0.1, 1), then to the neighbourhood of one by square roots of ten.
-        let shift = self.digits() + i64::from(self.exponent);
-        let reduced = self.clone().shifted(-shift)?;
-        let estimate = Self::from_f64(reduced.to_f64().ln());
-        // e^estimate is equal to the number but for the last of 16 digits
-        let rest = quo(&reduced, &estimate.exp_exact()?)?;
-        let log = add(&estimate, &ln_near_one(&rest)?)?;
-        add(&log, &mul(&int(shift), &ln10())?)
+        self.logarithm(Ok)
     }
 
     /// Returns the logarithm to the base of ten.
     pub fn log10(&self) -> Result<Self> {
-        match self.log_special()? {
-            Some(special) => Ok(special),
-            None => quo(&self.ln_exact()?, &ln10())?.rounded(PRECISION),
+        self.logarithm(|natural| quo(&natural, &ln10()))
+    }
+
+    fn logarithm(&self, to_base: fn(Self) -> Result<Self>) -> Result<Self> {
+        match (self.form, self.sign()) {
+            (Form::Finite, 1) => match self.ln_exact()? {
+                natural if natural.is_zero() => Ok(Self::ZERO),
+                natural => to_base(natural)?.rounded(PRECISION),
+            },
+            (Form::Finite, 0) => Ok(Self::INFINITY.with_sign(true)),
+            (Form::Infinite, 1) | (Form::NaN, _) => Ok(self.abs()),
+            _ => Err(ArithmeticError::InvalidOperation),
         }
+    }
+
+    /// Writes a positive number as `rest · 2^twos · 10^tens`, and adds the three logarithms.
+    ///
+    /// Both powers are the nearest ones. So they are zero for a number close to one, whose tiny
+    /// logarithm would otherwise lose its digits in the sum.
+    fn ln_exact(&self) -> Result<Self> {
+        let tripled = mul(self, &int(3))?;
+        let tens = tripled.digits() + i64::from(tripled.exponent) - 1;
+        let scaled = self.clone().shifted(-tens)?;
+        let twos = scaled.to_f64().log2().round() as i32;
+        let rest = scaled.product(&Self::from_f64(libm::ldexp(1.0, -twos)))?;
+
+        // ln(1 + d) = d · (1 - d · (1/2 - d · (1/3 - …))). Each three terms give a digit at least.
+        let distance = sub(&rest, &int(1))?;
+        let mut log = Self::ZERO;
+        for n in (1..=3 * i64::from(WORK)).rev() {
+            log = mul(&distance, &sub(&quo(&int(1), &int(n))?, &log)?)?;
+        }
+
+        let ln2 = parse_decimal(LN2).unwrap_or(Self::ZERO);
+        log = add(&log, &mul(&int(twos.into()), &ln2)?)?;
+        add(&log, &mul(&int(tens), &ln10())?)
     }
 
     /// Returns the logarithm to the base of two: a quotient, without trailing zeros.
@@ -210,24 +209,4 @@ impl Decimal {
             .rounded(PRECISION)?
             .with_sign(self.negative))
     }
-}
-
-/// 2 · Σ q^(2n+1) / (2n+1) with q = (x-1)/(x+1).
-fn ln_near_one(x: &Decimal) -> Result<Decimal> {
-    let q = quo(&sub(x, &int(1))?, &add(x, &int(1))?)?;
-    let square = mul(&q, &q)?;
-    let mut power = add(&q, &q)?;
-    let mut sum = power.clone();
-    for n in 1..TERMS {
-        power = mul(&power, &square)?;
-        let term = quo(&power, &int(i64::from(2 * n + 1)))?;
-        sum = add(&sum, &term)?;
-        if is_negligible(&term)
-            || term.digits() + i64::from(term.exponent())
-                < sum.digits() + i64::from(sum.exponent()) - i64::from(WORK)
-        {
-            break;
-        }
-    }
-    Ok(sum)
 }

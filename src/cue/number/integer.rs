@@ -4,6 +4,7 @@ use super::arith::EXPONENT_LIMIT;
 use super::coefficient::Coefficient;
 use super::decimal::Decimal;
 use num_bigint::{BigInt, Sign};
+use num_traits::CheckedEuclid;
 use std::cmp::Ordering;
 
 impl Decimal {
@@ -100,54 +101,33 @@ impl Decimal {
         i64::try_from(if self.negative { -magnitude } else { magnitude }).ok()
     }
 
-    fn as_divided(&self) -> Option<BigInt> {
-        self.to_integral()?.to_bigint()
-    }
-
-    fn divide(&self, other: &Self, f: impl Fn(BigInt, BigInt) -> BigInt) -> Option<Self> {
-        if other.is_zero() {
-            return None;
-        }
-        let (a, b) = (self.as_divided()?, other.as_divided()?);
-        if b.sign() == Sign::NoSign {
-            return None;
-        }
-        Some(Self::from_bigint(&f(a, b)))
+    /// Applies an operation to the two nearest integers.
+    fn on_integers(
+        &self,
+        other: &Self,
+        operation: fn(&BigInt, &BigInt) -> Option<BigInt>,
+    ) -> Option<Self> {
+        let [left, right] = [self, other].map(|it| it.to_integral()?.to_bigint());
+        operation(&left?, &right?).as_ref().map(Self::from_bigint)
     }
 
     /// Euclidean quotient. `None` on a zero divisor.
     pub fn int_div(&self, other: &Self) -> Option<Self> {
-        self.divide(other, |a, b| {
-            let quotient = &a / &b;
-            if (a - &quotient * &b).sign() != Sign::Minus {
-                quotient
-            } else if b.sign() == Sign::Minus {
-                quotient + 1
-            } else {
-                quotient - 1
-            }
-        })
+        self.on_integers(other, BigInt::checked_div_euclid)
     }
 
     /// Euclidean remainder. `None` on a zero divisor.
     pub fn int_mod(&self, other: &Self) -> Option<Self> {
-        self.divide(other, |a, b| {
-            let remainder = a % &b;
-            if remainder.sign() == Sign::Minus {
-                remainder + BigInt::from_biguint(Sign::Plus, b.magnitude().clone())
-            } else {
-                remainder
-            }
-        })
+        self.on_integers(other, BigInt::checked_rem_euclid)
     }
 
     /// Truncated quotient. `None` on a zero divisor.
     pub fn int_quo(&self, other: &Self) -> Option<Self> {
-        self.divide(other, |a, b| a / b)
+        self.on_integers(other, BigInt::checked_div)
     }
 
     /// Truncated remainder. `None` on a zero divisor.
     pub fn int_rem(&self, other: &Self) -> Option<Self> {
-        self.divide(other, |a, b| a % b)
+        self.on_integers(other, |a, b| Some(a - a.checked_div(b)? * b))
     }
 }

@@ -76,3 +76,17 @@ pub fn rune_with_number(c: char) -> String {
         format!("U+{code:04X}")
     }
 }
+
+/// Returns the length of the quoted text at the start, with its quotes, if it ends on its line.
+pub(crate) fn quoted_length(text: &str) -> Option<usize> {
+    let mut bytes = text.bytes().enumerate();
+    let (_, quote) = bytes.next()?;
+    loop {
+        match bytes.next()? {
+            (at, byte) if byte == quote => return Some(at + 1),
+            (_, b'\n') => return None,
+            (_, b'\\') => _ = bytes.next(),
+            _ => {}
+        }
+    }
+}

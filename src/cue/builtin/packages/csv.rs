@@ -58,32 +58,26 @@ fn push_field(out: &mut String, text: &str) {
     out.push('"');
 }
 
-/// Lines with their ends, `\r\n` as `\n`.
-fn lines(text: &str) -> Vec<String> {
-    text.split_inclusive('\n')
-        .map(|line| match line.strip_suffix("\r\n") {
-            Some(body) => format!("{body}\n"),
-            None => line.to_owned(),
-        })
-        .collect()
-}
-
+/// Reads the format of RFC 4180. Empty lines are skipped.
 fn decode(text: &str) -> Result<Data, String> {
-    let lines = lines(text);
-    let mut records: Vec<Data> = Vec::new();
+    let text = text.replace("\r\n", "\n");
+    let mut records = Vec::new();
     let mut width = None;
-    let mut at = 0;
-    while at < lines.len() {
-        if lines[at] == "\n" {
-            at += 1;
-            continue;
+
+    for (start, record) in split_outside_quotes(&text, '\n').filter(|it| !it.1.is_empty()) {
+        let mut fields = Vec::new();
+        for (offset, field) in split_outside_quotes(record, ',') {
+            fields.push(unquote(field).map_err(|problem| {
+                let quote = start + offset + field.find('"').unwrap_or(0);
+                let (line, column) = position_after(&text[..quote]);
+                format!("line {line}, column {column}: {problem}")
+            })?);
         }
-        let first = at;
-        let fields = record(&lines, &mut at)?;
+
         if *width.get_or_insert(fields.len()) != fields.len() {
+            let (line, _) = position_after(&text[..start]);
             return Err(format!(
-                "line {} has another number of fields than the first",
-                first + 1
+                "line {line} has another number of fields than the first"
             ));
         }
         records.push(Data::strings(fields));
@@ -91,92 +85,39 @@ fn decode(text: &str) -> Result<Data, String> {
     Ok(Data::List(records))
 }
 
-/// Reads one record, and moves `at` past its last line.
-fn record(lines: &[String], at: &mut usize) -> Result<Vec<String>, String> {
-    let mut record = Record {
-        lines,
-        start: *at,
-        next: *at + 1,
-        line: &lines[*at],
-        offset: 0,
-    };
-    let mut fields = Vec::new();
-    let mut more = true;
-    while more {
-        let (field, comma) = if record.line[record.offset..].starts_with('"') {
-            record.quoted()?
-        } else {
-            record.plain()?
-        };
-        fields.push(field);
-        more = comma;
-    }
-    *at = record.next;
-    Ok(fields)
+/// Returns the pieces with their offsets. An escaped quote is written twice, so a separator is
+/// inside a field exactly if an odd number of quotes come before it.
+fn split_outside_quotes(text: &str, separator: char) -> impl Iterator<Item = (usize, &str)> {
+    let mut is_quoted = false;
+    let pieces = text.split(move |c| {
+        is_quoted ^= c == '"';
+        c == separator && !is_quoted
+    });
+
+    pieces.scan(0, |next, piece| {
+        let start = *next;
+        *next += piece.len() + 1;
+        Some((start, piece))
+    })
 }
 
-/// A record that is being read.
-struct Record<'a> {
-    lines: &'a [String],
-    /// The number of its first line.
-    start: usize,
-    /// The number of the line after the current one.
-    next: usize,
-    line: &'a str,
-    offset: usize,
+fn unquote(field: &str) -> Result<String, &'static str> {
+    if !field.contains('"') {
+        return Ok(field.to_owned());
+    }
+
+    let opened = field
+        .strip_prefix('"')
+        .ok_or("a field with a \" must be in quotes")?;
+    match opened.strip_suffix('"') {
+        Some(inner) if !inner.split("\"\"").any(|it| it.contains('"')) => {
+            Ok(inner.replace("\"\"", "\""))
+        }
+        _ => Err("the quotes of this field are not balanced"),
+    }
 }
 
-impl Record<'_> {
-    fn fault<T>(&self, what: &str, column: usize) -> Result<T, String> {
-        let row = self.next;
-        if row == self.start + 1 {
-            return Err(format!("line {row}, column {column}: {what}"));
-        }
-        Err(format!(
-            "in the row from line {}: line {row}, column {column}: {what}",
-            self.start + 1
-        ))
-    }
-
-    /// Reads an unquoted field. The flag is true if a comma follows.
-    fn plain(&mut self) -> Result<(String, bool), String> {
-        let rest = &self.line[self.offset..];
-        let body = rest.strip_suffix('\n').unwrap_or(rest);
-        let comma = body.find(',');
-        let field = &body[..comma.unwrap_or(body.len())];
-        if let Some(i) = field.find('"') {
-            return self.fault("a field with a \" must be in quotes", self.offset + i + 1);
-        }
-        self.offset += field.len() + 1;
-        Ok((field.to_owned(), comma.is_some()))
-    }
-
-    /// Reads a quoted field, which may span lines. The flag is true if a comma follows.
-    fn quoted(&mut self) -> Result<(String, bool), String> {
-        let what = "the quotes of this field are not balanced";
-        self.offset += 1;
-        let mut field = String::new();
-        loop {
-            let rest = &self.line[self.offset..];
-            if let Some(i) = rest.find('"') {
-                field.push_str(&rest[..i]);
-                self.offset += i + 2;
-                match self.line.as_bytes().get(self.offset - 1) {
-                    Some(b'"') => field.push('"'),
-                    Some(b',') => return Ok((field, true)),
-                    None | Some(b'\n') => return Ok((field, false)),
-                    Some(_) => return self.fault(what, self.offset - 1),
-                }
-                continue;
-            }
-            field.push_str(rest);
-            let Some(next) = self.lines.get(self.next) else {
-                let column = self.line.strip_suffix('\n').unwrap_or(self.line).len() + 1;
-                return self.fault(what, column);
-            };
-            self.line = next;
-            self.offset = 0;
-            self.next += 1;
-        }
-    }
+fn position_after(text: &str) -> (usize, usize) {
+    let last_line = text.rsplit('\n').next().unwrap_or_default();
+    (text.split('\n').count(), last_line.len() + 1)
 }

@@ -366,6 +366,9 @@ fn range(c: &mut Call<'_>) -> Outcome {
 
 /// Sorts blocks of 20 by insertion, and merges them stably. It stops at the first comparison that
 /// fails.
+///
+/// The blocks follow Go, as `NOTICE` says. People write comparators that are no order, such as
+/// `x.a < y.a || x.b < y.b`, and another algorithm would rearrange their lists.
 fn sort(c: &mut Call<'_>) -> Outcome {
     let list = c.list(0)?;
     let comparator = c.concrete(1)?;
@@ -420,13 +423,11 @@ fn merge_sort(
 fn is_sorted(c: &mut Call<'_>) -> Outcome {
     let list = c.list(0)?;
     let comparator = c.concrete(1)?;
-    // A comparator that fails counts as "not less", and as less right after its first error.
-    for pair in list.windows(2).rev() {
-        match c.host.less(comparator, pair[1], pair[0]) {
-            Some(Ok(false)) => {}
-            Some(Ok(true) | Err(_)) => return Ok(false.into()),
-            None => return Ok(true.into()),
-        }
-    }
-    Ok(true.into())
+
+    // A comparison that fails counts as a wrong order.
+    let is_sorted = list.is_sorted_by(|earlier, later| {
+        let is_less = c.host.less(comparator, *later, *earlier);
+        matches!(is_less, None | Some(Ok(false)))
+    });
+    Ok(is_sorted.into())
 }

@@ -4,7 +4,7 @@ mod address;
 mod host;
 mod url;
 
-use num_bigint::{BigInt, Sign};
+use num_bigint::BigInt;
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Handle, Outcome, Scalar};
@@ -88,17 +88,20 @@ static MEMBERS: &[Member] = &[
     }),
     function("AddIP", &[ANY, INT], Kind::STRING, |c| {
         let offset = c.bigint(1)?;
-        if let Ok(prefix) = prefix(c, 0) {
-            let address = moved(&prefix.address, &offset)?;
-            return Ok(Prefix { address, ..prefix }.to_string().into());
-        }
-        Ok(moved(&address(c, 0)?, &offset)?.to_string().into())
+        let (start, length) = match prefix(c, 0) {
+            Ok(network) => (network.address, format!("/{}", network.bits)),
+            Err(_) => (address(c, 0)?, String::new()),
+        };
+        moved(&start, &offset, &length)
     }),
     function("AddIPCIDR", &[ANY, INT], Kind::STRING, |c| {
-        let (prefix, offset) = (prefix(c, 0)?, c.bigint(1)?);
-        let shifted = offset << (prefix.address.width() - prefix.bits);
-        let address = moved(&prefix.address, &shifted)?;
-        Ok(Prefix { address, ..prefix }.to_string().into())
+        let Prefix { address, bits } = prefix(c, 0)?;
+        let network_size = BigInt::from(2).pow(address.width() - bits);
+        moved(
+            &address,
+            &(c.bigint(1)? * network_size),
+            &format!("/{bits}"),
+        )
     }),
     function("ParseCIDR", &[STRING], Kind::STRUCT, parse_cidr),
     function("InCIDR", &[ANY, ANY], Kind::BOOL, |c| {
@@ -195,24 +198,11 @@ fn prefix(c: &mut Call<'_>, i: usize) -> Result<Prefix, Failure> {
     }
 }
 
-/// Returns the address at this offset.
-fn moved(address: &Address, offset: &BigInt) -> Result<Address, Failure> {
-    let number = BigInt::from_bytes_be(Sign::Plus, &address.bytes()) + offset;
-    let out_of_range =
-        |way: &str| Failure::fatal(format!("the result is beyond all addresses ({way})"));
-    if number.sign() == Sign::Minus {
-        return out_of_range("underflow");
-    }
-    let digits = number.magnitude().to_bytes_be();
-    let size = address.bytes().len();
-    if number.bits() > size as u64 * 8 {
-        return out_of_range("overflow");
-    }
-    let mut bytes = vec![0; size.saturating_sub(digits.len())];
-    bytes.extend_from_slice(&digits[digits.len().saturating_sub(size)..]);
-    match Address::from_bytes(&bytes) {
-        Some(address) => Ok(address),
-        None => out_of_range("overflow"),
+/// Returns the text of the address at an offset, followed by `suffix`.
+fn moved(start: &Address, offset: &BigInt, suffix: &str) -> Outcome {
+    match start.checked_add(offset) {
+        Some(address) => Ok(format!("{address}{suffix}").into()),
+        None => Failure::fatal("the result is beyond all addresses"),
     }
 }
 
@@ -264,7 +254,7 @@ fn port_text(c: &mut Call<'_>) -> Result<String, Failure> {
 
 fn join_host_port(c: &mut Call<'_>) -> Outcome {
     let (host, port) = (host_text(c)?, port_text(c)?);
-    let host = if host.contains([':', '%']) {
+    let host = if host.contains(':') {
         format!("[{host}]")
     } else {
         host

@@ -290,6 +290,9 @@ fn format_number(c: &mut Call<'_>) -> Outcome {
         }
     };
     let (precision, bits) = (c.int(2)?, c.int(3)?);
+    if !format.eq_ignore_ascii_case(&b'g') && format != b'b' {
+        c.room(usize::try_from(precision).unwrap_or(0), 1)?;
+    }
     match format_float(value, format, precision, bits) {
         Some(text) => Ok(text.into()),
         None => Failure::fatal("want a size of 32 or 64 bits"),

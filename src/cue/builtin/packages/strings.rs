@@ -203,17 +203,13 @@ fn map(c: &mut Call<'_>, f: fn(char) -> char) -> Outcome {
 }
 
 fn first_of_words(c: &mut Call<'_>, f: fn(char) -> char) -> Outcome {
-    let mut previous = ' ';
-    let text: String = c
-        .string(0)?
-        .chars()
-        .map(|r| {
-            let first = previous.is_whitespace();
-            previous = r;
-            if first { f(r) } else { r }
-        })
-        .collect();
-    Ok(text.into())
+    let mut out = String::new();
+    for word in c.string(0)?.split_inclusive(char::is_whitespace) {
+        let mut letters = word.chars();
+        out.extend(letters.next().map(f));
+        out += letters.as_str();
+    }
+    Ok(out.into())
 }
 
 fn count(c: &mut Call<'_>) -> Outcome {

@@ -61,68 +61,35 @@ fn line(c: &mut Call<'_>, item: Handle) -> Result<String, Failure> {
     Err(c.misfit(item, Kind(Kind::STRING.0 | Kind::BYTES.0)))
 }
 
-/// Lays out a string: cells end at tabs, a form feed also ends all columns.
+/// Lays out a string. Cells end at tabs, and a form feed begins a new table.
 fn columns(text: &str) -> String {
-    let mut out = String::new();
-    let mut lines: Vec<Vec<&str>> = Vec::new();
-    let mut rest = text;
-    loop {
-        let end = rest.find(['\n', '\u{c}']);
-        let line = &rest[..end.unwrap_or(rest.len())];
-        let cells: Vec<&str> = line.split(['\t', '\u{b}']).collect();
-        let alone = cells.len() == 1;
-        lines.push(cells);
-        let Some(end) = end else {
-            break;
-        };
-        // A line of one cell ends every column, and so what is known can be written.
-        if alone || rest.as_bytes()[end] == 0xc {
-            flush(&mut out, &lines);
-            out.push('\n');
-            lines.clear();
-        }
-        rest = &rest[end + 1..];
-    }
-    flush(&mut out, &lines);
-    out
+    let tables = text.split('\u{c}').flat_map(table);
+    Vec::from_iter(tables).join("\n")
 }
 
-fn flush(out: &mut String, lines: &[Vec<&str>]) {
-    let widths = widths(lines);
-    for (i, cells) in lines.iter().enumerate() {
-        if i > 0 {
-            out.push('\n');
-        }
-        for (j, cell) in cells.iter().enumerate() {
-            out.push_str(cell);
-            if j + 1 < cells.len() {
-                let blanks = widths[i][j].saturating_sub(cell.chars().count());
-                out.extend(std::iter::repeat_n(' ', blanks));
-            }
-        }
-    }
-}
+/// Returns the lines of a table, which grow by one column at a time.
+fn table(text: &str) -> Vec<String> {
+    let rows = Vec::from_iter(
+        text.split('\n')
+            .map(|it| Vec::from_iter(it.split(['\t', '\u{b}']))),
+    );
+    let mut lines = Vec::from_iter(rows.iter().map(|cells| cells[0].to_owned()));
+    let mut unfinished = Vec::from_iter(0..rows.len());
 
-/// Returns the width of each cell but the last of its line: the widest of the neighbouring lines
-/// that have such a cell.
-fn widths(lines: &[Vec<&str>]) -> Vec<Vec<usize>> {
-    let mut out: Vec<Vec<usize>> = lines.iter().map(|l| vec![0; l.len() - 1]).collect();
-    let most = out.iter().map(Vec::len).max().unwrap_or(0);
-    for column in 0..most {
-        let mut first = 0;
-        while first < lines.len() {
-            let height = out[first..].iter().take_while(|l| l.len() > column).count();
-            let block = first..first + height;
-            let widest = block
-                .clone()
-                .map(|i| lines[i][column].chars().count())
-                .max();
-            let width = widest.map_or(0, |n| n + PADDING);
-            for i in block {
-                out[i][column] = width;
+    let mut column = 0;
+    while !unfinished.is_empty() {
+        unfinished.retain(|row| rows[*row].len() > column + 1);
+        let width = |row: &usize| rows[*row][column].chars().count();
+
+        // A shorter line interrupts the column, and the parts above and below align separately.
+        for block in unfinished.chunk_by(|above, below| above + 1 == *below) {
+            let widest = block.iter().map(width).max().unwrap_or(0);
+            for row in block {
+                lines[*row].extend(std::iter::repeat_n(' ', widest + PADDING - width(row)));
+                lines[*row] += rows[*row][column + 1];
             }
-            first += height.max(1);
         }
+        column += 1;
     }
-    out
+    lines
 }

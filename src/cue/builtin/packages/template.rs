@@ -1,11 +1,11 @@
 //! `text/template`: the template language of the reference over data.
 
 mod constant;
+mod cursor;
 mod evaluate;
 mod execute;
 mod format;
 mod functions;
-mod lexer;
 mod parse;
 mod pipeline;
 mod value;

@@ -50,11 +50,11 @@ static MEMBERS: &[Member] = &[
         Ok(BigInt::from_bytes_be(Sign::Plus, c.string(0)?.as_bytes()).into())
     }),
     function("Variant", &[STRING], Kind::INT, |c| {
-        let variant: i64 = match uuid(c)?[8] {
-            b if b & 0xc0 == 0x80 => 1,
-            b if b & 0xe0 == 0xc0 => 3,
-            b if b & 0xe0 == 0xe0 => 4,
-            _ => 2,
+        let variant: i64 = match uuid::Uuid::from_bytes(uuid(c)?).get_variant() {
+            uuid::Variant::RFC4122 => 1,
+            uuid::Variant::NCS => 2,
+            uuid::Variant::Microsoft => 3,
+            _ => 4,
         };
         Ok(variant.into())
     }),

@@ -1,6 +1,7 @@
 //! IP addresses with their zones, and networks. `std::net` decides what is an address.
 
 use crate::text::quote::quote_go;
+use num_bigint::BigInt;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -38,6 +39,15 @@ impl Address {
             IpAddr::V4(ip) => ip.octets().into(),
             IpAddr::V6(ip) => ip.octets().into(),
         }
+    }
+
+    /// Returns the address at an offset, without a zone.
+    pub(super) fn checked_add(&self, offset: &BigInt) -> Option<Self> {
+        let ip = match self.ip {
+            IpAddr::V4(ip) => Ipv4Addr::from_bits((offset + ip.to_bits()).try_into().ok()?).into(),
+            IpAddr::V6(ip) => Ipv6Addr::from_bits((offset + ip.to_bits()).try_into().ok()?).into(),
+        };
+        Some(Self { ip, zone: None })
     }
 
     /// Returns the number of its bits.

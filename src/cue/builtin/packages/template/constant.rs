@@ -1,9 +1,27 @@
 //! Reads the literals of a template, which are written as in Go.
 
+use super::cursor::Cursor;
 use super::value::{Value, Width};
 use crate::builtin::float_format::parse_float;
+use crate::builtin::quote_go;
 
-pub(super) fn number(text: &str) -> Option<Value> {
+/// Reads a string, a character or a number, if one begins here.
+pub(super) fn read(cursor: &mut Cursor<'_>) -> Result<Option<Value>, String> {
+    let start = cursor.at;
+    let value = match cursor.rest().as_bytes() {
+        [b'"' | b'`', ..] => Some(Value::Str(string(cursor.quoted()?)?.into())),
+        [b'\'', ..] => character(cursor.quoted()?),
+        [b'+' | b'-' | b'0'..=b'9', ..] | [b'.', b'0'..=b'9', ..] => number(cursor.bare_word()),
+        _ => return Ok(None),
+    };
+
+    let text = &cursor.source[start..cursor.at];
+    value
+        .map(Some)
+        .ok_or_else(|| format!("{} is no number", quote_go(text)))
+}
+
+fn number(text: &str) -> Option<Value> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let sign = &text[..text.len() - unsigned.len()];
     let digits = unsigned.replace('_', "").to_ascii_lowercase();
@@ -15,13 +33,16 @@ pub(super) fn number(text: &str) -> Option<Value> {
         _ if digits.starts_with('0') => (8, &*digits),
         _ => (10, &*digits),
     };
+    if digits.starts_with(['+', '-']) {
+        return None;
+    }
     match i64::from_str_radix(&format!("{sign}{digits}"), base) {
         Ok(value) => Some(Value::Int(value, Width::Word)),
         Err(_) => parse_float(text, 64).map(Value::Float),
     }
 }
 
-pub(super) fn character(literal: &str) -> Option<Value> {
+fn character(literal: &str) -> Option<Value> {
     let bytes = unescape(literal)?;
     let code = match bytes[..] {
         [byte] => byte.into(),
@@ -30,7 +51,7 @@ pub(super) fn character(literal: &str) -> Option<Value> {
     Some(Value::Int(code.into(), Width::Word))
 }
 
-pub(super) fn string(literal: &str) -> Result<String, String> {
+fn string(literal: &str) -> Result<String, String> {
     if literal.starts_with('`') {
         return Ok(literal.replace(['`', '\r'], ""));
     }

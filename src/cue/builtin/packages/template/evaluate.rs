@@ -1,7 +1,7 @@
 //! Evaluates the pipeline of one action.
 
 use super::functions;
-use super::pipeline::{Arg, ArgKind, Pipe};
+use super::pipeline::{Pipe, Start, Word};
 use super::value::Value;
 use std::iter::repeat;
 
@@ -16,7 +16,7 @@ impl Problem {
         Self { at, message }
     }
 
-    fn of(word: &Arg, problem: &str) -> Self {
+    fn of(word: &Word, problem: &str) -> Self {
         Self::new(word.at, format!("{}: {problem}", word.text))
     }
 }
@@ -32,7 +32,7 @@ impl<'t> Scope<'t> {
     pub(super) fn pipe(&mut self, pipe: &'t Pipe, dot: &Value) -> Result<Value, Problem> {
         let mut piped = None;
         for words in &pipe.commands {
-            if matches!(words[0].kind, ArgKind::Nil) {
+            if matches!(words[0].start, Start::Constant(Value::Nil)) {
                 return Err(Problem::of(&words[0], "it can only be an argument"));
             }
             piped = Some(match self.apply(&words[0], &words[1..], piped, dot)? {
@@ -66,27 +66,23 @@ impl<'t> Scope<'t> {
     /// Evaluates a word. Apart from a function, each is a start and a path of fields.
     fn apply(
         &mut self,
-        word: &'t Arg,
-        arguments: &'t [Arg],
+        word: &'t Word,
+        arguments: &'t [Word],
         piped: Option<Value>,
         dot: &Value,
     ) -> Result<Value, Problem> {
-        let (mut value, path): (_, &[String]) = match &word.kind {
-            ArgKind::Function(name) => return self.call(word, name, arguments, piped, dot),
-            ArgKind::Nil => (Value::Nil, &[]),
-            ArgKind::Constant(value) => (value.clone(), &[]),
-            ArgKind::Dot => (dot.clone(), &[]),
-            ArgKind::Field(path) => (dot.clone(), path),
-            ArgKind::Pipe(pipe, path) => (crate::print::deeper(|| self.pipe(pipe, dot))?, path),
-            ArgKind::Variable(name, path) => (
-                self.find(name)
-                    .cloned()
-                    .ok_or_else(|| Problem::of(word, "it has no value yet"))?,
-                path,
-            ),
+        let mut value = match &word.start {
+            Start::Function(name) => return self.call(word, name, arguments, piped, dot),
+            Start::Constant(value) => value.clone(),
+            Start::Dot => dot.clone(),
+            Start::Pipe(pipe) => crate::print::deeper(|| self.pipe(pipe, dot))?,
+            Start::Variable(name) => self
+                .find(name)
+                .cloned()
+                .ok_or_else(|| Problem::of(word, "it has no value yet"))?,
         };
 
-        for name in path {
+        for name in &word.fields {
             value = match &value {
                 Value::Missing => return Ok(value),
                 Value::Map(_) => value.get(name).cloned().unwrap_or(Value::Missing),
@@ -106,9 +102,9 @@ impl<'t> Scope<'t> {
 
     fn call(
         &mut self,
-        word: &Arg,
+        word: &Word,
         name: &str,
-        arguments: &'t [Arg],
+        arguments: &'t [Word],
         piped: Option<Value>,
         dot: &Value,
     ) -> Result<Value, Problem> {

@@ -3,9 +3,9 @@
 //! One loop works through a stack of frames, so nested blocks and calls take no native stack. Each
 //! frame is a body with its dot. A loop's frame starts again for each element.
 
+use super::cursor::line_of;
 use super::evaluate::{Problem, Scope};
 use super::functions::printed;
-use super::lexer::line_of;
 use super::parse::{Node, Templates};
 use super::pipeline::Pipe;
 use super::value::Value;

@@ -4,6 +4,8 @@ use super::value::Value;
 use crate::builtin::float_format::format_float;
 use crate::builtin::packages::binary::hex_text;
 use crate::builtin::quote_go;
+use crate::regexp::Regexp;
+use std::sync::LazyLock;
 
 fn float(value: f64, verb: u8, precision: i64) -> String {
     format_float(value, verb, precision, 64).unwrap_or_default()
@@ -55,28 +57,27 @@ pub(super) fn println(args: &[Value]) -> String {
     out
 }
 
-/// Flags, width and precision of a verb.
-#[derive(Default)]
-struct Spec {
-    minus: bool,
-    plus: bool,
-    sharp: bool,
-    space: bool,
-    zero: bool,
-    width: Option<usize>,
+/// What stands between a `%` and its verb, as in `%-8.2f`.
+struct Spec<'a> {
+    flags: &'a str,
+    width: usize,
     precision: Option<usize>,
 }
 
-impl Spec {
+impl Spec<'_> {
+    fn has(&self, flag: char) -> bool {
+        self.flags.contains(flag)
+    }
+
     fn pad(&self, text: &str, number: bool) -> String {
-        let missing = self.width.unwrap_or(0).saturating_sub(text.chars().count());
+        let missing = self.width.saturating_sub(text.chars().count());
         if missing == 0 {
             return text.to_owned();
         }
-        if self.minus {
+        if self.has('-') {
             return format!("{text}{}", " ".repeat(missing));
         }
-        if !self.zero {
+        if !self.has('0') {
             return format!("{}{text}", " ".repeat(missing));
         }
         let zeros = "0".repeat(missing);
@@ -87,7 +88,7 @@ impl Spec {
     }
 
     fn sign(&self, negative: bool) -> &'static str {
-        match (negative, self.plus, self.space) {
+        match (negative, self.has('+'), self.has(' ')) {
             (true, ..) => "-",
             (_, true, _) => "+",
             (_, _, true) => " ",
@@ -96,81 +97,65 @@ impl Spec {
     }
 }
 
-/// Formats values by a pattern.
+/// Formats values by a pattern. As in Go, a mistake is written into the result.
 pub(super) fn printf(pattern: &str, args: &[Value]) -> String {
-    let mut out = String::new();
-    let mut chars = pattern.chars().peekable();
-    let mut next = 0;
-    while let Some(c) = chars.next() {
-        if c != '%' {
-            out.push(c);
-            continue;
-        }
-        let mut spec = Spec::default();
-        while let Some(flag) = chars.peek().copied() {
-            match flag {
-                '-' => spec.minus = true,
-                '+' => spec.plus = true,
-                '#' => spec.sharp = true,
-                ' ' => spec.space = true,
-                '0' => spec.zero = true,
-                _ => break,
-            }
-            chars.next();
-        }
-        spec.width = number(&mut chars);
-        if chars.peek() == Some(&'.') {
-            chars.next();
-            spec.precision = Some(number(&mut chars).unwrap_or(0));
-        }
-        let Some(verb) = chars.next() else {
-            out.push_str("%!(NOVERB)");
-            break;
+    static DIRECTIVE: LazyLock<Regexp> = LazyLock::new(|| {
+        Regexp::new(r"(?s)%([-+# 0]*)([0-9]*)(\.[0-9]*)?(.?)").expect("the pattern is valid")
+    });
+
+    let mut args = args.iter();
+    let text = DIRECTIVE.replace(pattern, |groups, out| {
+        let [flags, width, precision, verb] =
+            [1, 2, 3, 4].map(|it| groups[it].map_or("", |(start, end)| &pattern[start..end]));
+        let spec = Spec {
+            flags,
+            width: size(width),
+            precision: precision.strip_prefix('.').map(size),
         };
-        if verb == '%' {
-            out.push('%');
-        } else if let Some(arg) = args.get(next) {
-            next += 1;
-            out.push_str(&formatted(verb, arg, &spec));
-        } else {
-            out.push_str(&format!("%!{verb}(MISSING)"));
-        }
+
+        *out += &match verb.parse() {
+            Ok('%') => verb.to_owned(),
+            Ok(verb) => args.next().map_or_else(
+                || format!("%!{verb}(MISSING)"),
+                |arg| formatted(verb, arg, &spec),
+            ),
+            Err(_) => "%!(NOVERB)".to_owned(),
+        };
+    });
+
+    match Vec::from_iter(args.map(with_type)).join(", ") {
+        unused if unused.is_empty() => text,
+        unused => format!("{text}%!(EXTRA {unused})"),
     }
-    if next < args.len() {
-        let extra: Vec<String> = args[next..]
-            .iter()
-            .map(|a| match a {
-                Value::Missing | Value::Nil => "<nil>".to_owned(),
-                other => format!("{}={}", other.type_name(), plain(other)),
-            })
-            .collect();
-        out.push_str(&format!("%!(EXTRA {})", extra.join(", ")));
-    }
-    out
 }
 
-fn number(chars: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<usize> {
-    let mut found = None;
-    while let Some(digit) = chars.peek().and_then(|c| c.to_digit(10)) {
-        chars.next();
-        // More than any text would be padded to.
-        found = Some((found.unwrap_or(0) * 10 + digit as usize).min(1_000_000));
+/// Reads a width or a precision, up to more than any text would be padded to.
+fn size(digits: &str) -> usize {
+    match digits {
+        "" => 0,
+        _ => digits.parse().unwrap_or(usize::MAX).min(1_000_000),
     }
-    found
 }
 
-fn formatted(verb: char, value: &Value, spec: &Spec) -> String {
+fn with_type(value: &Value) -> String {
+    match value {
+        Value::Missing | Value::Nil => plain(value),
+        _ => format!("{}={}", value.type_name(), plain(value)),
+    }
+}
+
+fn formatted(verb: char, value: &Value, spec: &Spec<'_>) -> String {
     if verb == 'T' {
         return spec.pad(value.type_name(), false);
     }
     match (verb, value) {
         (_, Value::Missing | Value::Nil) if verb == 'v' => spec.pad("<nil>", false),
-        ('v', Value::Str(s)) if spec.sharp => spec.pad(&quote_go(s), false),
+        ('v', Value::Str(s)) if spec.has('#') => spec.pad(&quote_go(s), false),
         ('v', Value::Int(n, _)) => spec.pad(&integer(*n, 10, spec), true),
         ('v', Value::Float(x)) if spec.precision.is_none() => spec.pad(
             &format!(
                 "{}{}",
-                if spec.plus && *x >= 0.0 { "+" } else { "" },
+                if spec.has('+') && *x >= 0.0 { "+" } else { "" },
                 general(*x)
             ),
             true,
@@ -202,12 +187,11 @@ fn formatted(verb: char, value: &Value, spec: &Spec) -> String {
             });
             format!("map{}", bracketed(parts))
         }
-        (_, Value::Missing | Value::Nil) => format!("%!{verb}(<nil>)"),
-        (_, other) => format!("%!{verb}({}={})", other.type_name(), plain(other)),
+        _ => format!("%!{verb}({})", with_type(value)),
     }
 }
 
-fn cut(text: &str, spec: &Spec) -> String {
+fn cut(text: &str, spec: &Spec<'_>) -> String {
     match spec.precision {
         Some(n) => text.chars().take(n).collect(),
         None => text.to_owned(),
@@ -221,7 +205,7 @@ fn character(n: i64) -> char {
         .unwrap_or('\u{fffd}')
 }
 
-fn integer(n: i64, base: u32, spec: &Spec) -> String {
+fn integer(n: i64, base: u32, spec: &Spec<'_>) -> String {
     let magnitude = n.unsigned_abs();
     let digits = match base {
         2 => format!("{magnitude:b}"),
@@ -229,7 +213,7 @@ fn integer(n: i64, base: u32, spec: &Spec) -> String {
         16 => format!("{magnitude:x}"),
         _ => magnitude.to_string(),
     };
-    let prefix = match (spec.sharp, base) {
+    let prefix = match (spec.has('#'), base) {
         (true, 2) => "0b",
         (true, 8) => "0",
         (true, 16) => "0x",
@@ -239,7 +223,7 @@ fn integer(n: i64, base: u32, spec: &Spec) -> String {
     format!("{}{prefix}{}{digits}", spec.sign(n < 0), "0".repeat(zeros))
 }
 
-fn real(verb: char, x: f64, spec: &Spec) -> String {
+fn real(verb: char, x: f64, spec: &Spec<'_>) -> String {
     let precision = match (spec.precision, verb) {
         (Some(n), _) => n as i64,
         (None, 'g' | 'G') => -1,

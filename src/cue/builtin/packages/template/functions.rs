@@ -12,7 +12,7 @@ use crate::builtin::packages::html::escape;
 const FUNCTIONS: &[(&str, usize, usize)] = &[
     ("and", 1, usize::MAX),
     ("call", 1, usize::MAX),
-    ("eq", 1, usize::MAX),
+    ("eq", 2, usize::MAX),
     ("ge", 2, 2),
     ("gt", 2, 2),
     ("html", 0, usize::MAX),
@@ -68,23 +68,15 @@ pub(super) fn call(name: &str, args: &[Value]) -> Result<Value, String> {
             Value::Str(pattern) => text(format::printf(pattern, &args[1..])),
             _ => Err("the format must be a string".into()),
         },
-        "html" => text(escape(&joined(args), true)),
-        "js" => text(js(&joined(args))),
-        "urlquery" => text(crate::builtin::packages::net::query_escape(&joined(args))),
+        "html" => text(escape(&format::print(args), true)),
+        "js" => text(js(&format::print(args))),
+        "urlquery" => text(crate::builtin::packages::net::query_escape(&format::print(
+            args,
+        ))),
         "call" => Err("data has no functions".into()),
-        "eq" => equal(args),
-        "ne" => match equal(args)? {
-            Value::Bool(b) => Ok(Value::Bool(!b)),
-            other => Ok(other),
-        },
+        "eq" => is_among(&args[0], &args[1..]).map(Value::Bool),
+        "ne" => Ok(Value::Bool(!are_equal(&args[0], &args[1])?)),
         _ => compared(name, &args[0], &args[1]),
-    }
-}
-
-fn joined(args: &[Value]) -> String {
-    match args {
-        [Value::Str(text)] => text.to_string(),
-        _ => format::print(args),
     }
 }
 
@@ -129,49 +121,27 @@ fn offset(value: &Value) -> Option<usize> {
     }
 }
 
-/// Returns the class of values that a value can be compared with.
-fn basic(value: &Value) -> Option<u8> {
-    Some(match value {
-        Value::Bool(_) => 0,
-        Value::Int(..) => 1,
-        Value::Float(_) => 2,
-        Value::Str(_) => 3,
-        _ => return None,
-    })
-}
-
 fn incompatible(a: &Value, b: &Value) -> String {
     let (a, b) = (a.type_name(), b.type_name());
     format!("{a} can't be compared with {b}")
 }
 
-fn equal(args: &[Value]) -> Result<Value, String> {
-    if args.len() < 2 {
-        return Err("want at least two values".into());
+fn is_among(value: &Value, others: &[Value]) -> Result<bool, String> {
+    let mut answers = others.iter().map(|other| are_equal(value, other));
+    answers.find(|it| *it != Ok(false)).unwrap_or(Ok(false))
+}
+
+fn are_equal(a: &Value, b: &Value) -> Result<bool, String> {
+    use Value::{Big, Bool, Bytes, Float, Int, List, Map, Missing, Nil, Str};
+
+    match (a, b) {
+        (Missing | Nil, other) | (other, Missing | Nil) => Ok(matches!(other, Missing | Nil)),
+        (Int(a, _), Int(b, _)) => Ok(a == b),
+        (Bool(_), Bool(_)) | (Float(_), Float(_)) | (Str(_), Str(_)) => Ok(a == b),
+        (Big(_) | Bytes(_), Big(_) | Bytes(_)) => Ok(a == b),
+        (List(_) | Map(_), List(_) | Map(_)) => Err("lists and structs can't be compared".into()),
+        _ => Err(incompatible(a, b)),
     }
-    let first = &args[0];
-    for other in &args[1..] {
-        let nil = |v: &Value| matches!(v, Value::Missing | Value::Nil);
-        let same = match (basic(first), basic(other)) {
-            (Some(a), Some(b)) if a == b => match (first, other) {
-                (Value::Int(a, _), Value::Int(b, _)) => a == b,
-                _ => first == other,
-            },
-            _ if nil(first) || nil(other) => nil(first) && nil(other),
-            (a, b) if a != b => return Err(incompatible(first, other)),
-            _ if [first, other]
-                .iter()
-                .any(|it| matches!(it, Value::List(_) | Value::Map(_))) =>
-            {
-                return Err("lists and structs can't be compared".into());
-            }
-            _ => first == other,
-        };
-        if same {
-            return Ok(Value::Bool(true));
-        }
-    }
-    Ok(Value::Bool(false))
 }
 
 fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, String> {
@@ -179,12 +149,8 @@ fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, String> {
         (Value::Int(a, _), Value::Int(b, _)) => Some(a.cmp(b)),
         (Value::Float(a), Value::Float(b)) => a.partial_cmp(b),
         (Value::Str(a), Value::Str(b)) => Some(a.cmp(b)),
-        _ => {
-            return match (basic(a), basic(b)) {
-                (Some(x), Some(y)) if x != y => Err(incompatible(a, b)),
-                _ => Err("only numbers and strings have an order".into()),
-            };
-        }
+        _ if a.type_name() != b.type_name() => return Err(incompatible(a, b)),
+        _ => return Err("only numbers and strings have an order".into()),
     };
     Ok(Value::Bool(match name {
         "lt" => order == Some(Ordering::Less),
@@ -196,19 +162,17 @@ fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, String> {
 
 /// Escapes a string for a string of JavaScript.
 pub(super) fn js(text: &str) -> String {
+    const BY_BACKSLASH: &str = r#""'\"#;
+    const BY_CODE: &str = "&<=>";
+
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        match c {
-            '\\' => out.push_str("\\\\"),
-            '\'' => out.push_str("\\'"),
-            '"' => out.push_str("\\\""),
-            '<' | '>' | '&' | '=' => {
-                let _ = write!(out, "\\u{:04X}", u32::from(c));
-            }
-            c if c < ' ' || !c.is_ascii() && !crate::text::unicode::is_print(c) => {
-                let _ = write!(out, "\\u{:04X}", u32::from(c));
-            }
-            c => out.push(c),
+        let is_readable = crate::text::unicode::is_print(c) || c == '\x7f';
+        if is_readable && !BY_CODE.contains(c) {
+            out.extend(BY_BACKSLASH.contains(c).then_some('\\'));
+            out.push(c);
+        } else {
+            let _ = write!(out, "\\u{:04X}", u32::from(c));
         }
     }
     out

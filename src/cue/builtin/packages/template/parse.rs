@@ -1,9 +1,15 @@
 //! Parses a template. One loop goes through its actions, with a stack of the open blocks.
 
-use super::lexer::{self, Tok};
-use super::pipeline::{Action, Pipe};
+use super::constant;
+use super::cursor::{Cursor, line_of};
+use super::pipeline::Pipe;
+use super::value::Value;
 use rustc_hash::FxHashMap;
 use std::mem::take;
+
+const KEYWORDS: &[&str] = &[
+    "block", "break", "continue", "define", "else", "end", "if", "range", "template", "with",
+];
 
 /// The templates by their names. The text itself has the empty name.
 pub(super) type Templates = FxHashMap<String, Vec<Node>>;
@@ -61,49 +67,59 @@ struct Parser<'a> {
 }
 
 pub(super) fn parse(source: &str) -> Result<Templates, String> {
-    let located =
-        |at, problem: &str| format!("template: :{}: {problem}", lexer::line_of(source, at));
-    let (mut tokens, problem) = lexer::tokens(source);
-    tokens.retain(|it| !matches!(it.tok, Tok::Space | Tok::Left));
+    let mut cursor = Cursor { source, at: 0 };
+    Parser::default()
+        .read(&mut cursor)
+        .map_err(|problem| format!("template: :{}: {problem}", line_of(source, cursor.at)))
+}
 
-    let mut parser = Parser::default();
-    for tokens in tokens.split_inclusive(|it| matches!(it.tok, Tok::Text | Tok::Right)) {
-        match tokens {
-            [text] if text.tok == Tok::Text => parser.nodes.push(Node::Text(text.text.clone())),
-            [.., last] if last.tok == Tok::Right => {
-                let mut action = Action { source, tokens };
-                parser
-                    .action(&mut action)
-                    .map_err(|it| located(action.tokens[0].at, &it))?;
-            }
-            _ => {}
-        }
+fn template_name(cursor: &mut Cursor<'_>) -> Result<String, String> {
+    match &constant::read(cursor)? {
+        Some(Value::Str(name)) => Ok(name.to_string()),
+        _ => Err("want the name of a template, in quotes".to_owned()),
     }
-
-    if let Some((at, problem)) = problem {
-        return Err(located(at, &problem));
-    }
-    if !parser.open.is_empty() {
-        return Err(located(source.len(), "unexpected EOF"));
-    }
-    parser.define(String::new());
-    Ok(parser.templates)
 }
 
 impl<'a> Parser<'a> {
-    fn action(&mut self, action: &mut Action<'a>) -> Result<(), String> {
-        let Some(keyword) = action.take(&Tok::Keyword) else {
-            self.nodes
-                .push(Node::Action(action.pipe("command", &mut self.scope)?));
+    fn read(mut self, cursor: &mut Cursor<'a>) -> Result<Templates, String> {
+        loop {
+            let text = cursor.text();
+            if !text.is_empty() {
+                self.nodes.push(Node::Text(text.to_owned()));
+            }
+
+            if !cursor.open_action() {
+                break;
+            }
+            if !cursor.comment()? {
+                self.action(cursor)?;
+            }
+            cursor.close_action()?;
+        }
+
+        if !self.open.is_empty() {
+            return Err("unexpected EOF".to_owned());
+        }
+        self.define(String::new());
+        Ok(self.templates)
+    }
+
+    fn action(&mut self, cursor: &mut Cursor<'a>) -> Result<(), String> {
+        let Some(keyword) = cursor.keyword(KEYWORDS) else {
+            self.nodes.push(Node::Action(Pipe::read(
+                cursor,
+                "command",
+                &mut self.scope,
+            )?));
             return Ok(());
         };
 
         match keyword {
-            "if" | "with" | "range" => self.branch(keyword, action, false)?,
-            "else" => self.otherwise(action)?,
+            "if" | "with" | "range" => self.branch(keyword, cursor, false)?,
+            "else" => self.otherwise(cursor)?,
             "end" => while self.close()? {},
-            "template" | "block" => self.call(keyword, action)?,
-            "define" if self.open.is_empty() => self.open_definition(action.name(keyword)?),
+            "template" | "block" => self.call(keyword, cursor)?,
+            "define" if self.open.is_empty() => self.open_definition(template_name(cursor)?),
             "define" => return Err("unexpected <define> in command".to_owned()),
             _ if !self.is_in_loop() => {
                 return Err(format!("{{{{{keyword}}}}} outside {{{{range}}}}"));
@@ -111,7 +127,7 @@ impl<'a> Parser<'a> {
             "break" => self.nodes.push(Node::Break),
             _ => self.nodes.push(Node::Continue),
         }
-        action.end(keyword)
+        Ok(())
     }
 
     fn is_in_loop(&self) -> bool {
@@ -133,11 +149,11 @@ impl<'a> Parser<'a> {
     fn branch(
         &mut self,
         keyword: &'a str,
-        action: &mut Action<'a>,
+        cursor: &mut Cursor<'a>,
         is_chained: bool,
     ) -> Result<(), String> {
         let outer_variables = self.scope.len();
-        let pipe = action.pipe(keyword, &mut self.scope)?;
+        let pipe = Pipe::read(cursor, keyword, &mut self.scope)?;
 
         let block = Open::Branch {
             keyword,
@@ -150,7 +166,7 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    fn otherwise(&mut self, action: &mut Action<'a>) -> Result<(), String> {
+    fn otherwise(&mut self, cursor: &mut Cursor<'a>) -> Result<(), String> {
         let Some((_, Open::Branch { keyword, then, .. })) = self.open.last_mut() else {
             return Err("unexpected {{else}}".to_owned());
         };
@@ -158,20 +174,21 @@ impl<'a> Parser<'a> {
             return Err("a block can have only one {{else}}".to_owned());
         }
 
-        match action.take(&Tok::Keyword) {
-            Some(next) if next == *keyword && next != "range" => self.branch(next, action, true),
+        match cursor.keyword(KEYWORDS) {
+            Some(next) if next == *keyword && next != "range" => self.branch(next, cursor, true),
             Some(next) => Err(format!("unexpected <{next}> in else")),
             None => Ok(()),
         }
     }
 
     /// Reads the call of a template. A `block` also begins its definition.
-    fn call(&mut self, keyword: &str, action: &mut Action<'a>) -> Result<(), String> {
-        let at = action.tokens[0].at;
-        let name = action.name(keyword)?;
-        let has_data = keyword == "block" || !action.is_done();
+    fn call(&mut self, keyword: &str, cursor: &mut Cursor<'a>) -> Result<(), String> {
+        let at = cursor.at;
+        let name = template_name(cursor)?;
+        cursor.skip_spaces();
+        let has_data = keyword == "block" || !cursor.is_at_action_end();
         let data = has_data
-            .then(|| action.pipe(&format!("{keyword} clause"), &mut self.scope))
+            .then(|| Pipe::read(cursor, &format!("{keyword} clause"), &mut self.scope))
             .transpose()?;
 
         self.nodes.push(Node::Template {

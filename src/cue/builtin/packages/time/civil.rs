@@ -1,5 +1,14 @@
 //! The calendar.
 
+use jiff::ToSpan;
+use jiff::civil::{Date, date};
+
+const EPOCH: Date = date(1970, 1, 1);
+
+// jiff ends with the year 9999, and CUE does not. But the calendar repeats, so one cycle is enough.
+const CYCLE_YEARS: i64 = 400;
+const CYCLE_DAYS: i64 = 146_097;
+
 /// A time of day in a zone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Moment {
@@ -18,30 +27,20 @@ pub(super) struct Moment {
     pub(super) zone: String,
 }
 
-/// Days since 1970 of a date.
+/// Days since 1970 of a date. A month or day that is too large runs over into the next.
 pub(super) fn days_of(year: i64, month: u32, day: u32) -> i64 {
-    let y = if month <= 2 { year - 1 } else { year };
-    let era = y.div_euclid(400);
-    let of_era = y.rem_euclid(400);
-    let shifted = i64::from((month + 9) % 12);
-    let of_year = (153 * shifted + 2) / 5 + i64::from(day) - 1;
-    era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
+    let years = year - i64::from(EPOCH.year());
+    let months = years.rem_euclid(CYCLE_YEARS) * 12 + i64::from(month) - 1;
+    let first_of_month = EPOCH.saturating_add(months.months());
+
+    let in_cycle = first_of_month.duration_since(EPOCH).as_hours() / 24;
+    years.div_euclid(CYCLE_YEARS) * CYCLE_DAYS + in_cycle + i64::from(day) - 1
 }
 
 fn date_of(days: i64) -> (i64, u32, u32) {
-    let z = days + 719_468;
-    let era = z.div_euclid(146_097);
-    let of_era = z.rem_euclid(146_097);
-    let year = (of_era - of_era / 1460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let of_year = of_era - (365 * year + year / 4 - year / 100);
-    let shifted = (5 * of_year + 2) / 153;
-    let day = (of_year - (153 * shifted + 2) / 5 + 1) as u32;
-    let month = if shifted < 10 {
-        shifted + 3
-    } else {
-        shifted - 9
-    } as u32;
-    (year + era * 400 + i64::from(month <= 2), month, day)
+    let date = EPOCH.saturating_add(days.rem_euclid(CYCLE_DAYS).days());
+    let year = days.div_euclid(CYCLE_DAYS) * CYCLE_YEARS + i64::from(date.year());
+    (year, date.month() as u32, date.day() as u32)
 }
 
 impl Moment {
