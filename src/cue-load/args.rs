@@ -63,50 +63,44 @@ struct Scope {
 
 /// Sorts arguments: packages first, then files in order.
 pub(crate) fn classify(args: &[String], stdin: Encoding) -> Result<Vec<Argument>, Problems> {
-    let mut packages = Vec::new();
-    let mut files = Vec::new();
-    let mut scope: Option<Scope> = None;
-    let mut pending: Option<&str> = None;
-    for arg in args {
-        if scope.is_none() && is_package(arg) {
-            packages.push(Argument::Package(arg.clone()));
-            continue;
-        }
-        match arg.split_once(':') {
-            None if arg.is_empty() => return fail("an argument is empty"),
-            None => {
-                pending = None;
-                files.push(file(arg, scope.unwrap_or_default(), stdin)?);
-            }
-            Some(("", _)) => return fail(format!("\"{arg}\" has no file type before its colon")),
-            Some((prefix, "")) => {
-                without_file(pending)?;
-                pending = Some(arg);
-                // The last one has no file, whatever it says.
-                if !std::ptr::eq(arg, &raw const args[args.len() - 1]) {
-                    scope = Some(scope_of(prefix)?);
-                }
-            }
-            Some((prefix, name)) => {
-                return fail(format!(
-                    "a file type needs a space behind it, as in \"{prefix}: {name}\""
-                ));
-            }
+    let mut arguments = Vec::new();
+
+    // A qualifier begins a run of files. Only the arguments before the first one can be packages.
+    for run in args.chunk_by(|_, next| qualifier(next).is_none()) {
+        let (scope, names) = match (qualifier(&run[0]), &run[1..]) {
+            (Some(text), []) => return fail(format!("scoped qualifier \"{text}:\" without file")),
+            (Some(text), names) => (Some(scope_of(text)?), names),
+            (None, _) => (None, run),
+        };
+        for name in names {
+            arguments.push(match scope {
+                None if is_package(name) => Argument::Package(name.clone()),
+                _ => file(name, scope.unwrap_or_default(), stdin)?,
+            });
         }
     }
-    without_file(pending)?;
-    packages.extend(files);
-    Ok(packages)
+
+    arguments.sort_by_key(|it| matches!(it, Argument::File(_)));
+    Ok(arguments)
 }
 
-fn without_file(scope: Option<&str>) -> Result<(), Problems> {
-    match scope {
-        Some(scope) => fail(format!("scoped qualifier \"{scope}\" without file")),
-        None => Ok(()),
-    }
+/// Returns the `json` of `json:`.
+fn qualifier(arg: &str) -> Option<&str> {
+    arg.strip_suffix(':')
+        .filter(|it| !it.is_empty() && !it.contains([':', '/']))
 }
 
 fn file(name: &str, scope: Scope, stdin: Encoding) -> Result<Argument, Problems> {
+    if name.is_empty() {
+        return fail("an argument is empty");
+    }
+    if let Some((kind, rest)) = name.split_once(':') {
+        return fail(match kind {
+            "" => format!("\"{name}\" has no file type before its colon"),
+            _ => format!("a file type needs a space behind it, as in \"{kind}: {rest}\""),
+        });
+    }
+
     let encoding = match scope.encoding {
         Some(encoding) => encoding,
         None if scope.schema.is_some() => Encoding::Json,
@@ -152,19 +146,24 @@ fn scope_of(text: &str) -> Result<Scope, Problems> {
     Ok(scope)
 }
 
+/// Returns true for a directory or an import path, and false for what looks like a file.
 fn is_package(arg: &str) -> bool {
-    if matches!(arg, "" | "-") {
-        return false;
-    }
-    if matches!(arg, "." | "..") {
-        return true;
-    }
     let parts = Parts::of(arg);
-    if let Some(qualifier) = &parts.qualifier {
-        let file = parts.path.contains(':') || parts.path == "-";
-        return !file && (is_name(qualifier) || parts.path.contains('/'));
+    let has_version = parts.version.is_some_and(|it| !it.is_empty());
+
+    match (parts.path.as_str(), parts.qualifier.as_deref()) {
+        // `./web:prod` names a package, and `json:data.txt` lacks a space.
+        (path, Some(name)) if is_name(name) || path.contains('/') => {
+            path != "-" && !path.contains(':')
+        }
+        (_, Some(_)) => false,
+        // The dot in `example.com@v1` begins no extension.
+        _ if has_version => true,
+        _ => match path::extension(arg) {
+            "" => !matches!(arg, "" | "-"),
+            _ => matches!(arg, "." | ".."),
+        },
     }
-    parts.version.is_some_and(|v| !v.is_empty()) || path::extension(arg).is_empty()
 }
 
 /// Returns true if a text can name a package.

@@ -14,6 +14,16 @@ use pravo_cue::syntax::source::Pos;
 use pravo_cue::syntax::tree::{AttrId, Decl, DeclId, Tree};
 use std::sync::Arc;
 
+/// The types of files that hold one value, and can be read without a schema.
+const EMBEDDABLE: [Encoding; 6] = [
+    Encoding::Json,
+    Encoding::Yaml,
+    Encoding::Toml,
+    Encoding::Xml,
+    Encoding::Text,
+    Encoding::Binary,
+];
+
 /// The content that an `@embed` attribute includes.
 #[derive(Clone, Debug)]
 pub(crate) enum Embedded {
@@ -207,59 +217,43 @@ impl Set {
         kind: &str,
         pos: Pos,
     ) -> Result<Arc<Tree>, Problem> {
-        let fail = |text: String| Err(Problem::at(pos, text));
-        let (encoding, schema) = encoding_of(name, kind).map_err(|text| Problem::at(pos, text))?;
+        let problem = |text: String| Problem::at(pos, text);
+        let (encoding, schema) = encoding_of(name, kind).map_err(problem)?;
+        if !EMBEDDABLE.contains(&encoding) {
+            let types = EMBEDDABLE.map(Encoding::name).join(", ");
+            return Err(problem(format!(
+                "{name} can't be embedded; want one of the types {types}"
+            )));
+        }
+
         let full = path::join(dir, name);
-        match self.disk.kind(&full) {
-            None => return fail(format!("open {name}: no such file or directory")),
-            Some(Kind::Directory) => {
-                return fail("this is a directory; use glob= for its files".to_owned());
-            }
-            Some(Kind::File) => {}
-        }
-        let first = |problems: Problems| problems.into_iter().next();
-        let bytes = (self.read_bytes(&full)).map_err(|p| {
-            first(p).unwrap_or_else(|| Problem::at(pos, format!("open {name}: cannot be read")))
-        })?;
-        let missing = match encoding {
-            Encoding::Cue => Some(""),
-            Encoding::JsonLines => Some(", since it holds several values"),
-            Encoding::Other => Some(", since it needs a schema"),
-            _ => None,
-        };
-        let read = match encoding {
-            Encoding::Cue | Encoding::Other => None,
-            _ => {
-                let read = data::read(ev, name, encoding, &bytes, self.strict);
-                let read = read.and_then(|mut file| {
-                    file.interpret(ev, schema)?;
-                    Ok(file)
-                });
-                Some(read.map_err(|p| {
-                    let decode = "the file is not valid";
-                    let mut p = first(p).unwrap_or_else(|| Problem::at(pos, decode));
-                    if encoding == Encoding::Yaml {
-                        p.text = format!("{decode}: {}", p.text);
-                    }
-                    p
-                })?)
-            }
-        };
-        let documents = read.map_or(Vec::new(), |r| r.documents);
-        if documents.len() > 1 {
-            return fail("the file has several documents; want one".to_owned());
-        }
-        if let Some(missing) = missing {
-            let name = if encoding == Encoding::Other {
-                path::extension(name).trim_start_matches('.')
-            } else {
-                encoding.name()
-            };
-            return fail(format!(
-                "a file of the type \"{name}\" can't be embedded{missing}"
+        let found = self
+            .disk
+            .kind(&full)
+            .ok_or_else(|| problem(format!("open {name}: no such file or directory")))?;
+        if found == Kind::Directory {
+            return Err(problem(
+                "this is a directory; use glob= for its files".to_owned(),
             ));
         }
-        (documents.into_iter().next()).map_or_else(|| fail("no value in file".to_owned()), Ok)
+
+        let first = |problems: Problems| {
+            problems
+                .into_iter()
+                .next()
+                .unwrap_or_else(|| problem(format!("{name} can't be read")))
+        };
+        let bytes = self.read_bytes(&full).map_err(first)?;
+        let mut file = data::read(ev, name, encoding, &bytes, self.strict).map_err(first)?;
+        file.interpret(ev, schema).map_err(first)?;
+
+        match &file.documents[..] {
+            [only] => Ok(only.clone()),
+            all => Err(problem(format!(
+                "{name} has {} documents; want one",
+                all.len()
+            ))),
+        }
     }
 }
 

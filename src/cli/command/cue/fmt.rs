@@ -27,6 +27,14 @@ struct Source {
     tree: Tree,
 }
 
+/// What becomes of a formatted text.
+enum Output {
+    Diff,
+    Name,
+    Text,
+    InPlace,
+}
+
 struct Formatter<'a, 'w> {
     ev: Evaluator,
     flags: &'a Flags,
@@ -232,31 +240,38 @@ impl Formatter<'_, '_> {
 
     fn source(&mut self, mut source: Source) -> Result<(), Failed> {
         let text = self.text_of(&mut source).into_bytes();
-        let (diff, check) = (self.flags.diff, self.flags.check);
-        let stdin = source.name == "-";
-        if stdin && !diff && !check {
-            self.context.print(&text);
-        }
-        if text == source.bytes {
-            return Ok(());
-        }
-        self.found = true;
-        let shown = self.relative(&source.name);
-        if diff {
-            let old = format!("{shown}.orig");
-            let mut lines = unified(&old, &source.bytes, &shown, &text);
-            lines.push(b'\n');
-            self.context.print(&lines);
-        } else if check {
-            self.context.print(format!("{shown}\n").as_bytes());
-        } else if !stdin {
-            let path = self.context.dir.join(&source.name);
-            if let Err(e) = replace(&path, &text) {
-                self.context.report(&format!("open {}: {e}\n", source.name));
-                return Err(Failed);
+        let is_changed = text != source.bytes;
+        self.found |= is_changed;
+
+        let name = self.relative(&source.name);
+        let printed = match self.output(&source) {
+            Output::Text => text,
+            _ if !is_changed => return Ok(()),
+            Output::Name => format!("{name}\n").into(),
+            Output::Diff => [
+                unified(&format!("{name}.orig"), &source.bytes, &name, &text),
+                vec![b'\n'],
+            ]
+            .concat(),
+            Output::InPlace => {
+                return replace(&self.context.dir.join(&source.name), &text).map_err(|error| {
+                    self.context
+                        .report(&format!("open {}: {error}\n", source.name));
+                    Failed
+                });
             }
-        }
+        };
+        self.context.print(&printed);
         Ok(())
+    }
+
+    fn output(&self, source: &Source) -> Output {
+        match self.flags {
+            Flags { diff: true, .. } => Output::Diff,
+            Flags { check: true, .. } => Output::Name,
+            _ if source.name == "-" => Output::Text,
+            _ => Output::InPlace,
+        }
     }
 
     /// Returns a name relative to the working directory.

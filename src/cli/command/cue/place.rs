@@ -1,7 +1,7 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
 
 use super::flags::Flags;
-use super::plan::{CueInputs, Item, expression, format_report};
+use super::plan::{CueInputs, Item, format_report};
 use super::{CueContext, Failed};
 use pravo_cue::builtin::Data as Of;
 use pravo_cue::eval::error::MsgId;
@@ -10,18 +10,26 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{DataStyle, Profile, Report, print_value, to_data};
 use pravo_cue::syntax::format::{Node, Style, format};
-use pravo_cue::syntax::literal::quote_string;
+use pravo_cue::syntax::literal::{is_identifier, quote_string, unquote_string};
+use pravo_cue::syntax::names::Name;
 use pravo_cue::syntax::parser::{Options, parse_expr, parse_file};
-use pravo_cue::syntax::tree::{Decl, Expr, ExprId, Tree};
+use pravo_cue::syntax::tree::{Decl, Expr, Tree};
 use std::sync::Arc;
 
 /// One label of the path of `-l`.
 #[derive(Clone)]
 pub(super) enum Label {
     /// As it is written.
-    Fixed(String),
+    Fixed(FieldName),
     /// To be evaluated in the document, with its text.
     Computed(String, Arc<Tree>),
+}
+
+#[derive(Clone, PartialEq)]
+pub(super) enum FieldName {
+    Regular(String),
+    /// A definition or a hidden field, which quotes would turn into a regular one.
+    Special(Name),
 }
 
 /// Puts the documents of all data files where the flags say.
@@ -58,7 +66,7 @@ pub(super) fn place(
     for i in 0..plan.set.data.len() {
         let name = plan.set.data[i].path.clone();
         let documents = std::mem::take(&mut plan.set.data[i].documents);
-        let mut placed: Vec<(Vec<String>, Arc<Tree>)> = Vec::new();
+        let mut placed: Vec<(Vec<FieldName>, Arc<Tree>)> = Vec::new();
         for (index, document) in documents.iter().enumerate() {
             let scope = if flags.with_context && !labels.is_empty() {
                 let shown = shown(&name, &context.dir.to_string_lossy());
@@ -75,13 +83,22 @@ pub(super) fn place(
         } else {
             let nested = placed.into_iter().map(|(path, document)| {
                 let mut tree = (*document).clone();
-                tree.nest(&path);
+                nest(&mut tree, &path);
                 Arc::new(tree)
             });
             nested.collect()
         };
     }
     Ok(())
+}
+
+fn nest(document: &mut Tree, path: &[FieldName]) {
+    for name in path.iter().rev() {
+        match name {
+            FieldName::Regular(text) => document.nest(std::slice::from_ref(text)),
+            FieldName::Special(name) => document.nest_in_identifier(*name),
+        }
+    }
 }
 
 /// Puts a value at the path of `-l`, if it has no data files to go to.
@@ -97,7 +114,10 @@ pub(super) fn wrap(
     for label in plan.path.clone() {
         let (text, tree) = match label {
             Label::Fixed(name) => {
-                path.push(name);
+                path.push(match name {
+                    FieldName::Regular(text) => text,
+                    FieldName::Special(name) => plan.ev.names.get(name).to_owned(),
+                });
                 continue;
             }
             Label::Computed(text, tree) => (text, tree),
@@ -162,73 +182,60 @@ fn fail<T>(context: &mut CueContext<'_>, text: &str) -> Result<T, Failed> {
     Err(Failed)
 }
 
-/// Reads one `-l`. Labels with colons are a file that lacks only its last value.
+/// Reads one `-l`: an expression, or labels that each end with a colon.
 fn read(
     plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     text: &str,
 ) -> Result<Vec<Label>, Failed> {
-    let ev = &mut plan.ev;
-    let forms = [
-        (parse_expr as fn(&_, _, &mut _, &_) -> _, ""),
-        (parse_file, "_"),
-    ];
-    let parsed = forms.into_iter().find_map(|(parse, last_value)| {
-        let file = ev.sources.add("--path", [text, last_value].concat()).ok()?;
-        Some(parse(&ev.sources, file, &mut ev.names, &Options::default()))
-            .filter(|it| it.errors.is_empty())
-    });
-
-    let tree = parsed.map(|it| it.tree).unwrap_or_default();
-    if tree.root.is_some() {
-        return Ok(vec![Label::Computed(text.to_owned(), tree.into())]);
+    if let Some(whole) = parse(plan, text) {
+        return Ok(vec![Label::Computed(text.to_owned(), whole.into())]);
     }
 
-    let only_field =
-        |decls| match Vec::from_iter(tree.decl_list(decls).iter().map(|it| tree.decl(*it)))[..] {
-            [Decl::Field(field)] => Some(field),
-            _ => None,
-        };
-    let fields = Vec::from_iter(std::iter::successors(
-        only_field(tree.decls),
-        |field| match tree.expr(field.value) {
-            Expr::Struct { decls, .. } => only_field(decls),
-            _ => None,
-        },
-    ));
-    if fields.is_empty() {
-        return fail(
-            context,
-            &format!(
-                "-l {text:?}: want an expression such as 'name', or labels such as 'apps: (name):'"
-            ),
-        );
-    }
-    fields
-        .iter()
-        .map(|field| label(plan, context, &tree, field.label))
-        .collect()
-}
-
-fn label(
-    plan: &mut CueInputs,
-    context: &mut CueContext<'_>,
-    tree: &Tree,
-    x: ExprId,
-) -> Result<Label, Failed> {
-    let text = format(tree, &plan.ev.names, Node::Expr(x), Style::default());
-    let fixed = match tree.expr(x) {
-        Expr::Ident(_) => Some(text.clone()),
-        Expr::Literal(..) => pravo_cue::syntax::literal::unquote_string(&text).ok(),
-        _ => None,
-    };
-    match fixed {
-        Some(name) => Ok(Label::Fixed(name)),
-        None => {
-            let tree = expression(&mut plan.ev, context, "--path", &text)?;
-            Ok(Label::Computed(text, tree))
+    // A colon inside quotes or brackets has no complete label before it.
+    let mut labels = Vec::new();
+    let mut start = 0;
+    for (colon, _) in text.match_indices(':') {
+        if let Some(label) = label(plan, &text[start..colon]) {
+            labels.push(label);
+            start = colon + 1;
         }
     }
+
+    // As in `cue`, a reference after the last colon is ignored.
+    let rest = text[start..].trim();
+    if labels.is_empty() || !rest.split_terminator('.').all(is_identifier) {
+        let wanted = "want an expression such as 'name', or labels such as 'apps: (name):'";
+        return fail(context, &format!("-l {text:?}: {wanted}"));
+    }
+    Ok(labels)
+}
+
+fn label(plan: &mut CueInputs, written: &str) -> Option<Label> {
+    let text = written.trim();
+    let text = text.strip_suffix(['?', '!']).unwrap_or(text).trim();
+
+    let name = match unquote_string(text) {
+        Ok(unquoted) => FieldName::Regular(unquoted),
+        Err(_) if !is_identifier(text) => {
+            let tree = parse(plan, text)?;
+            let is_label = matches!(
+                tree.expr(tree.root?),
+                Expr::Paren(..) | Expr::Interpolation(_)
+            );
+            return is_label.then(|| Label::Computed(text.to_owned(), tree.into()));
+        }
+        Err(_) if text.starts_with(['#', '_']) => FieldName::Special(plan.ev.names.intern(text)),
+        Err(_) => FieldName::Regular(text.to_owned()),
+    };
+    Some(Label::Fixed(name))
+}
+
+fn parse(plan: &mut CueInputs, text: &str) -> Option<Tree> {
+    let ev = &mut plan.ev;
+    let file = ev.sources.add("--path", text).ok()?;
+    let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
+    parsed.errors.is_empty().then_some(parsed.tree)
 }
 
 /// Returns the path of a document; `None` for an empty one that no label fits.
@@ -238,7 +245,7 @@ fn resolve(
     labels: &[Label],
     scope: &Arc<Tree>,
     document: &Tree,
-) -> Result<Option<Vec<String>>, Failed> {
+) -> Result<Option<Vec<FieldName>>, Failed> {
     let mut out = Vec::with_capacity(labels.len());
     for label in labels {
         let (text, tree) = match label {
@@ -251,7 +258,7 @@ fn resolve(
         let package = plan.built(std::slice::from_ref(scope), context, None)?;
         let found = plan.ev.expression_in(package, tree.clone());
         match named(plan, found) {
-            Ok(name) => out.push(name),
+            Ok(name) => out.push(FieldName::Regular(name)),
             Err(_) if is_null(document) => return Ok(None),
             Err(cause) => {
                 return fail(
@@ -320,9 +327,9 @@ fn reparsed(
 fn lists(
     plan: &mut CueInputs,
     context: &mut CueContext<'_>,
-    placed: Vec<(Vec<String>, Arc<Tree>)>,
+    placed: Vec<(Vec<FieldName>, Arc<Tree>)>,
 ) -> Result<Vec<Arc<Tree>>, Failed> {
-    let mut groups: Vec<(Vec<String>, Vec<Arc<Tree>>)> = Vec::new();
+    let mut groups: Vec<(Vec<FieldName>, Vec<Arc<Tree>>)> = Vec::new();
     for (path, document) in placed {
         match groups.iter_mut().find(|g| g.0 == path) {
             Some(group) => group.1.push(document),
@@ -343,7 +350,7 @@ fn lists(
                 (*reparsed(plan, context, text)?).clone()
             }
         };
-        tree.nest(&path);
+        nest(&mut tree, &path);
         out.push(Arc::new(tree));
     }
     if out.is_empty() {
