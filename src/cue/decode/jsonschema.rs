@@ -259,9 +259,10 @@ impl<'a> Decoder<'a> {
             }
         };
         let name = name.replace("~1", "/").replace("~0", "~");
-        let plain = is_identifier(&name) && !name.starts_with(['_', '#']);
-        Ok(if plain && name != others[1..] {
-            vec![format!("#{name}")]
+        let label = format!("#{name}");
+        let is_reserved = label == "#" || label == others || label.starts_with("#_");
+        Ok(if is_identifier(&label) && !is_reserved {
+            vec![label]
         } else {
             vec![others.to_owned(), name]
         })

@@ -12,6 +12,8 @@ mod scalar;
 mod tags;
 mod text;
 
+pub(crate) use scalar::is_word;
+
 use super::DecodeError;
 use crate::syntax::data::DataBuilder;
 use crate::syntax::names::Names;

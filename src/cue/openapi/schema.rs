@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::data::Data as Json;
 
-/// These keywords come first, in this order. The others follow as they were added.
+/// These keywords come first, in this order. The others follow as they were added. The order is
+/// that of `cue`, and shows in the output. See `NOTICE`.
 const ORDER: [&str; 18] = [
     "description",
     "type",

@@ -310,22 +310,14 @@ impl<'e> Origins<'e> {
     /// Returns the doc comments of a field; with `chain`, those of `a: b: c` above it, too, for the
     /// innermost.
     pub(super) fn docs_of(&self, d: DId, chain: bool) -> Vec<Doc> {
-        let Some((tree, id, field)) = self.tree_field(d) else {
+        let Some((tree, id, _)) = self.tree_field(d) else {
             return Vec::new();
         };
-        if is_chain(tree, &field) {
-            return Vec::new();
+        match tree.commented_chains.get(&id) {
+            None => groups(tree, NodeId::Decl(id)),
+            Some(head) if chain && *head != id => groups(tree, NodeId::Decl(*head)),
+            Some(_) => Vec::new(),
         }
-        let mut out = groups(tree, NodeId::Decl(id));
-        if !chain {
-            return out;
-        }
-        let mut inner = id;
-        while let Some(outer) = chain_parent(tree, inner) {
-            out.extend(groups(tree, NodeId::Decl(outer)));
-            inner = outer;
-        }
-        out
     }
 }
 
@@ -409,43 +401,4 @@ fn groups(tree: &Tree, node: NodeId) -> Vec<Doc> {
         .filter(|g| g.doc)
         .map(|g| Doc::of(tree, g))
         .collect()
-}
-
-/// Returns the only field of a struct without braces.
-fn chained(tree: &Tree, field: &Field) -> Option<DeclId> {
-    let tree::Expr::Struct {
-        decls,
-        braces: false,
-        ..
-    } = tree.expr(field.value)
-    else {
-        return None;
-    };
-    match tree.decl_list(decls) {
-        [one] if matches!(tree.decl(*one), TreeDecl::Field(_)) => Some(*one),
-        _ => None,
-    }
-}
-
-/// Returns true if a field is the outer part of `a: b: c` with a plain label inside.
-fn is_chain(tree: &Tree, field: &Field) -> bool {
-    let Some(TreeDecl::Field(inner)) = chained(tree, field).map(|d| tree.decl(d)) else {
-        return false;
-    };
-    matches!(
-        tree.expr(inner.label),
-        tree::Expr::Ident(_) | tree::Expr::Literal(..)
-    )
-}
-
-/// Returns the field whose value is the struct without braces that holds a field.
-fn chain_parent(tree: &Tree, inner: DeclId) -> Option<DeclId> {
-    // The outer field of a chain is created right after its value, so its ID is close.
-    let count = tree.decl_nodes.len() as u32;
-    (inner.0 + 1..count.min(inner.0 + 8))
-        .map(DeclId)
-        .find(|d| match tree.decl(*d) {
-            TreeDecl::Field(f) => chained(tree, &f) == Some(inner) && is_chain(tree, &f),
-            _ => false,
-        })
 }

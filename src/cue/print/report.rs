@@ -3,7 +3,7 @@
 mod brief;
 mod reason;
 
-use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use crate::eval::Evaluator;
 use crate::eval::error::{Arg, ErrId, MsgId};
@@ -166,20 +166,21 @@ pub fn sort_reports(reports: &mut Vec<Report>, sources: &Sources) {
 }
 
 fn sort_by_report<T>(items: &mut Vec<T>, sources: &Sources, report: fn(&T) -> &Report) {
-    let by_place = |a: &Report, b: &Report| -> Ordering {
-        match (a.primary.is_valid(), b.primary.is_valid()) {
-            (false, true) => Ordering::Less,
-            (true, false) => Ordering::Greater,
-            _ => sources.compare(a.primary, b.primary),
-        }
-        .then_with(|| a.path.cmp(&b.path))
-        .then_with(|| a.message.cmp(&b.message))
+    let key = |item: &T| {
+        let Report {
+            primary,
+            path,
+            message,
+            ..
+        } = report(item);
+        (sources.sort_key(*primary), path.clone(), message.clone())
     };
-    let is_same = |a: &Report, b: &Report| {
-        a.primary == b.primary && a.path == b.path && a.message == b.message
-    };
-    items.sort_by(|a, b| by_place(report(a), report(b)));
-    items.dedup_by(|a, b| is_same(report(a), report(b)));
+
+    let mut sorted = BTreeMap::new();
+    for item in items.drain(..) {
+        sorted.entry(key(&item)).or_insert(item);
+    }
+    items.extend(sorted.into_values());
 }
 
 /// Formats errors: each message, followed by its positions, one on each line.

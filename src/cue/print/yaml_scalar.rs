@@ -1,6 +1,6 @@
 //! Decides how a string is written in YAML: plain, quoted or as a block.
 
-use crate::decode::yaml::reads_as_string;
+use crate::decode::yaml::{is_word, reads_as_string};
 use crate::number::parse_literal;
 
 /// The forms of a scalar.
@@ -60,11 +60,15 @@ fn fits_plain(text: &str) -> bool {
 
 /// Returns true for a word or pattern that has a meaning in YAML 1.1.
 fn is_legacy(text: &str) -> bool {
-    const WORDS: &[&str] = &[
-        "y", "Y", "yes", "Yes", "YES", "n", "N", "t", "T", "f", "F", "no", "No", "NO", "true",
-        "True", "TRUE", "false", "False", "FALSE", "on", "On", "ON", "off", "Off", "OFF", ".Nan",
-    ];
-    WORDS.contains(&text) || is_date_or_base60(text) || is_hexadecimal(text)
+    const TRUE: &[&str] = &["on", "t", "y", "yes"];
+    const FALSE: &[&str] = &["f", "n", "no", "off"];
+
+    // No version of YAML knows `.Nan`, but `cue` quotes it.
+    is_word(text, TRUE)
+        || is_word(text, FALSE)
+        || text == ".Nan"
+        || is_date_or_base60(text)
+        || is_hexadecimal(text)
 }
 
 fn is_hexadecimal(text: &str) -> bool {

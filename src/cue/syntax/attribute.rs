@@ -18,10 +18,9 @@ pub struct Argument<'a> {
 impl Argument<'_> {
     /// Returns the part after `=`, unquoted if it is a string literal.
     pub fn value(&self) -> String {
-        let quoted = self.raw.starts_with(['"', '\'', '#']);
-        match quoted.then(|| unquote(self.raw)) {
-            Some(Ok(Content::String(text))) => text,
-            Some(Ok(Content::Bytes(bytes))) => String::from_utf8_lossy(&bytes).into_owned(),
+        match unquote(self.raw) {
+            Ok(Content::String(text)) => text,
+            Ok(Content::Bytes(bytes)) => String::from_utf8_lossy(&bytes).into_owned(),
             _ => self.raw.to_owned(),
         }
     }

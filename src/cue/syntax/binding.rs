@@ -12,6 +12,7 @@ use super::names::{Name, Names};
 use super::source::Pos;
 use super::tree::{Clause, Decl, DeclId, Decls, Expr, ExprId, Field, SpecId, Tree};
 use rustc_hash::FxHashMap;
+use std::ops::RangeInclusive;
 
 /// The result of checking the names of a file.
 #[derive(Debug, Default)]
@@ -101,25 +102,23 @@ impl Entry {
     };
 }
 
-struct Scope {
-    first_entry: usize,
-    /// True while the value of a field is being visited.
-    in_field: bool,
-}
-
 struct Binder<'a> {
     tree: &'a Tree,
     names: &'a Names,
     /// The innermost entry of each name.
     heads: FxHashMap<Name, u32>,
     entries: Vec<Entry>,
-    scopes: Vec<Scope>,
+    /// The first entry of each open scope.
+    scopes: Vec<usize>,
+    /// The number of scopes outside the innermost value of a field or a `let`. All scopes inside
+    /// declare fields of that one value, since they are embedded in each other.
+    outside_value: u32,
     used: Vec<bool>,
     /// Imports that have the name of an earlier one, with its entry.
     twins: Vec<(u32, SpecId)>,
     errors: Vec<SyntaxError>,
-    /// The scope of the pattern that is being looked at.
-    in_label: Option<u32>,
+    /// Inside a pattern, the scopes whose fields it could match.
+    in_label: Option<RangeInclusive<u32>>,
     /// The number of structs, lists and clauses around the expression that is being visited.
     frames: u32,
     /// The innermost `let` or computed label around it.
@@ -128,6 +127,8 @@ struct Binder<'a> {
     in_struct: Option<ExprId>,
     /// For each name, the structs around it in which a member declares that name.
     alias_owners: FxHashMap<Name, Vec<Option<ExprId>>>,
+    /// The references with a `?` that no `try` has caught so far.
+    question_marks: Vec<ExprId>,
     /// The targets so far, if they are wanted.
     resolution: Option<Resolution>,
 }
@@ -145,6 +146,7 @@ impl<'a> Binder<'a> {
             heads: FxHashMap::default(),
             entries: vec![Entry::NONE],
             scopes: Vec::new(),
+            outside_value: 0,
             used: vec![false; tree.specs.len()],
             twins: Vec::new(),
             errors: Vec::new(),
@@ -153,6 +155,7 @@ impl<'a> Binder<'a> {
             in_let: None,
             in_struct: None,
             alias_owners: FxHashMap::default(),
+            question_marks: Vec::new(),
             resolution,
         };
         binder.scope(|binder| {
@@ -183,6 +186,7 @@ impl<'a> Binder<'a> {
             resolution.let_uses.entry(user).or_default().push(used);
         }
     }
+
     fn scope(&mut self, inside: impl FnOnce(&mut Self)) {
         let depth = self.scopes.len();
         self.push_scope();
@@ -191,20 +195,13 @@ impl<'a> Binder<'a> {
     }
 
     fn push_scope(&mut self) {
-        self.scopes.push(Scope {
-            first_entry: self.entries.len(),
-            in_field: false,
-        });
+        self.scopes.push(self.entries.len());
     }
 
     fn pop_scopes(&mut self, depth: usize) {
-        while self.scopes.len() > depth {
-            let Some(scope) = self.scopes.pop() else {
-                return;
-            };
-            while self.entries.len() > scope.first_entry {
-                let Some(e) = self.entries.pop() else { return };
-                self.heads.insert(e.name, e.outer);
+        if let Some(first) = self.scopes.drain(depth..).next() {
+            for entry in self.entries.drain(first..).rev() {
+                self.heads.insert(entry.name, entry.outer);
             }
         }
     }
@@ -213,25 +210,40 @@ impl<'a> Binder<'a> {
         self.errors.push(SyntaxError { pos, text });
     }
 
+    /// Returns the declarations of a name that are in scope, from the inside out.
+    fn declarations(&self, name: Name) -> impl Iterator<Item = &Entry> {
+        std::iter::successors(Some(self.head(name)), |it| {
+            Some(self.entries[*it as usize].outer)
+        })
+        .take_while(|it| *it != 0)
+        .map(|it| &self.entries[it as usize])
+    }
+
+    /// Returns the reason why a name can't be declared here.
+    fn clash(&self, name: Name, new: Declared) -> Option<String> {
+        let old = self.declarations(name).next()?;
+        let is_further_out = (old.scope as usize) < self.scopes.len();
+        let text = self.names.get(name);
+
+        match [old.kind, new].map(Declared::alias) {
+            [None, None] => None,
+            [Some(_), Some(_)] if is_further_out => None,
+            [Some(_), Some(_)] => Some(format!("alias \"{text}\" redeclared in same scope")),
+            _ => Some(format!(
+                "cannot have both alias and field with name \"{text}\" in same scope"
+            )),
+        }
+    }
+
     fn insert(&mut self, name: Name, kind: Declared, pos: Pos) {
         let scope = self.scopes.len() as u32;
         let head = self.head(name);
-        if head != 0 && self.resolution.is_none() {
-            let existing = &self.entries[head as usize];
-            let (was, is) = (existing.kind.alias().is_some(), kind.alias().is_some());
-            let same_scope = existing.scope == scope;
-            let text = self.names.get(name);
-            if was != is {
-                let text =
-                    format!("cannot have both alias and field with name \"{text}\" in same scope");
-                self.error(pos, text);
-                return;
-            }
-            if is && same_scope {
-                self.error(pos, format!("alias \"{text}\" redeclared in same scope"));
-                return;
-            }
+        if self.resolution.is_none()
+            && let Some(text) = self.clash(name, kind)
+        {
+            return self.error(pos, text);
         }
+
         let owner = match (kind, kind.alias().map(|id| self.tree.decl(id))) {
             (Declared::ValueAlias(_), Some(Decl::Field(field))) => Some(field.value),
             _ => self.in_struct,
@@ -315,7 +327,11 @@ impl<'a> Binder<'a> {
                 }
             }
         }
-        if self.in_label.is_some_and(|own| self.seen_from(head, own)) {
+        if let Some(matched) = &self.in_label
+            && self
+                .declarations(name)
+                .any(|it| matched.contains(&it.scope))
+        {
             let text = format!(
                 "reference \"{}\" in label expression refers to field against which it would be \
                  matched",
@@ -323,20 +339,6 @@ impl<'a> Binder<'a> {
             );
             self.error(pos, text);
         }
-    }
-
-    /// Returns true if the scope of a pattern sees the name of an entry, or of one it hides, in the
-    /// struct the pattern stands in or one that struct is embedded in.
-    fn seen_from(&self, head: u32, pattern: u32) -> bool {
-        let own = self.scopes[..pattern as usize]
-            .iter()
-            .rposition(|s| s.in_field)
-            .map_or(0, |i| i + 1);
-        let mut entry = &self.entries[head as usize];
-        while entry.scope > pattern {
-            entry = &self.entries[entry.outer as usize];
-        }
-        entry.scope as usize > own
     }
 
     /// Declares the members of a struct or file, and then visits them.
@@ -469,10 +471,7 @@ impl<'a> Binder<'a> {
         if own {
             self.heads.insert(name, self.entries[head as usize].outer);
         }
-        let at = self.scopes.len() - 1;
-        self.scopes[at].in_field = true;
-        self.walk(value);
-        self.scopes[at].in_field = false;
+        self.value(value);
         if own {
             self.heads.insert(name, head);
         }
@@ -497,13 +496,14 @@ impl<'a> Binder<'a> {
             self.insert(a.name, Declared::ValueAlias(id), pos);
             value = a.expr;
         }
-        if let Some(scope) = self.scopes.last_mut() {
-            let before = std::mem::replace(&mut scope.in_field, true);
-            let at = self.scopes.len() - 1;
-            self.walk(value);
-            self.scopes[at].in_field = before;
-        }
+        self.value(value);
         self.pop_scopes(depth);
+    }
+
+    fn value(&mut self, x: ExprId) {
+        let outer = std::mem::replace(&mut self.outside_value, self.scopes.len() as u32);
+        self.walk(x);
+        self.outside_value = outer;
     }
 
     fn pattern(&mut self, id: DeclId, f: &Field, outer_alias: Option<Name>, items: &[ExprId]) {
@@ -522,7 +522,7 @@ impl<'a> Binder<'a> {
         }
         self.declare_postfix(id, f);
         let own = self.scopes.len() as u32;
-        let before = self.in_label.replace(own);
+        let before = self.in_label.replace(self.outside_value + 1..=own);
         self.walk(pattern);
         self.in_label = before;
     }
@@ -575,7 +575,11 @@ impl<'a> Binder<'a> {
                 for (_, clause) in tree.clause_list(clauses) {
                     self.clause(&clause);
                 }
-                self.walk(body);
+                let last = tree.clause_list(clauses).last();
+                self.walk_and_catch(
+                    body,
+                    matches!(last, Some((_, Clause::Try { binding: None, .. }))),
+                );
                 self.pop_scopes(depth);
                 self.frames = outer_frames;
                 if let Some(part) = tree.else_part(orelse) {
@@ -583,11 +587,13 @@ impl<'a> Binder<'a> {
                 }
             }
             Expr::Alias(a) => self.walk(a.expr),
-            Expr::Ellipsis(Some(x))
-            | Expr::Unary(_, x)
-            | Expr::Paren(x, _)
-            | Expr::Open(x, _)
-            | Expr::Optional(x, _) => self.walk(x),
+            Expr::Ellipsis(Some(x)) | Expr::Unary(_, x) | Expr::Paren(x, _) | Expr::Open(x, _) => {
+                self.walk(x)
+            }
+            Expr::Optional(x, _) => {
+                self.question_marks.push(id);
+                self.walk(x);
+            }
             Expr::Selector(x, sel) => {
                 self.walk(x);
                 // In a pattern even a selected name counts as one that could match.
@@ -609,6 +615,16 @@ impl<'a> Binder<'a> {
             _ => {}
         }
         self.frames = outer_frames;
+    }
+
+    fn walk_and_catch(&mut self, x: ExprId, is_tried: bool) {
+        let outside = self.question_marks.len();
+        self.walk(x);
+        if is_tried && let Some(resolution) = &mut self.resolution {
+            resolution
+                .caught
+                .extend(self.question_marks.drain(outside..));
+        }
     }
 
     fn all(&mut self, list: &[ExprId]) {
@@ -635,7 +651,7 @@ impl<'a> Binder<'a> {
                 binding: Some((name, value)),
                 ..
             } => {
-                self.walk(*value);
+                self.walk_and_catch(*value, matches!(clause, Clause::Try { .. }));
                 self.frames += 1;
                 self.push_scope();
                 self.insert(name.name, Declared::Field, name.pos);

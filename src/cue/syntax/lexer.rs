@@ -3,14 +3,14 @@
 mod number;
 mod strings;
 
-use strings::Quote;
+use strings::OpenString;
 
 use super::chars::{is_digit, is_letter, is_print};
 use super::error::Problem;
 use super::source::Rel;
 use super::token::{Tok, keyword};
 
-/// The deepest nesting of attributes and of the strings in them.
+/// The deepest nesting of attributes.
 const MAX_NESTING: u32 = 1000;
 
 /// A token and its position in the text.
@@ -32,8 +32,8 @@ pub(crate) struct Lexer<'a> {
     /// The end of the previous token, from which white space is measured.
     last_end: usize,
     /// Strings whose interpolation is being read.
-    quotes: Vec<Quote>,
-    /// The number of open attributes and of the interpolations in them.
+    strings: Vec<OpenString<'a>>,
+    /// The number of open attributes.
     nesting: u32,
     pub(crate) problems: Vec<Problem>,
 }
@@ -46,7 +46,7 @@ impl<'a> Lexer<'a> {
             at: 0,
             comma: false,
             last_end: 0,
-            quotes: Vec::new(),
+            strings: Vec::new(),
             nesting: 0,
             problems: Vec::new(),
         }
@@ -78,9 +78,9 @@ impl<'a> Lexer<'a> {
         std::iter::repeat_with(move || ahead.next().tok).filter(|it| *it != Tok::Comment)
     }
 
-    /// Reads on for further problems, up to an interpolation, whose end only the parser can find.
+    /// Reads on for further problems. After a mistake in an interpolation, those would be false ones.
     pub(crate) fn skip_rest(&mut self) {
-        while self.quotes.is_empty() && self.next().tok != Tok::Eof {}
+        while self.strings.is_empty() && self.next().tok != Tok::Eof {}
     }
 
     /// Skips white space; stops at a newline that stands for a comma.
@@ -135,18 +135,8 @@ impl<'a> Lexer<'a> {
         Token {
             tok,
             start,
-            end: self.token_end(tok),
+            end: self.at,
             rel,
-        }
-    }
-
-    /// Returns the end of a token. A piece of an interpolation includes the `(` that is also the
-    /// next token.
-    fn token_end(&self, tok: Tok) -> usize {
-        if tok == Tok::Interpolation {
-            self.at + 1
-        } else {
-            self.at
         }
     }
 
@@ -188,6 +178,7 @@ impl<'a> Lexer<'a> {
             b'#' => self.hash(),
             b'0'..=b'9' => self.number(),
             b'"' | b'\'' => self.string_start(0),
+            b'(' | b')' => self.parenthesis(b),
             b'@' => self.nested(Self::attribute).unwrap_or(Tok::Attribute),
             b'/' if self.byte(self.at + 1) == b'/' => self.comment(),
             b'.' if self.byte(self.at + 1).is_ascii_digit() => self.number(),
@@ -200,6 +191,7 @@ impl<'a> Lexer<'a> {
             | Tok::Int
             | Tok::Float
             | Tok::Str
+            | Tok::StrTail
             | Tok::Bottom
             | Tok::RParen
             | Tok::RBrack
@@ -338,8 +330,6 @@ impl<'a> Lexer<'a> {
             (b'}', _) => (Tok::RBrace, 1),
             (b'[', _) => (Tok::LBrack, 1),
             (b']', _) => (Tok::RBrack, 1),
-            (b'(', _) => (Tok::LParen, 1),
-            (b')', _) => (Tok::RParen, 1),
             (b'.', b'.') => return self.dots(),
             (b'.', _) => (Tok::Period, 1),
             (b'=', b'=') => (Tok::Equal, 2),
@@ -420,9 +410,8 @@ impl<'a> Lexer<'a> {
                     .map(|it| CLOSING[it]),
             );
 
-            if tok == Tok::Interpolation {
-                self.problem(self.at, "an attribute can't have an interpolation");
-                self.skip_interpolation();
+            if tok == Tok::StrHead {
+                self.problem(self.at - 1, "an attribute can't have an interpolation");
             } else if tok == Tok::Eof || CLOSING.contains(&tok) && expected.pop() != Some(tok) {
                 break "the brackets of this attribute are not balanced";
             } else if expected.is_empty() {
@@ -431,31 +420,6 @@ impl<'a> Lexer<'a> {
         };
         self.problem(self.at, problem);
         Tok::Attribute
-    }
-
-    /// Skips an interpolation where none is allowed, to the end of its string.
-    fn skip_interpolation(&mut self) {
-        let depth = self.quotes.len();
-        let mut parens = 0usize;
-        loop {
-            match self.next().tok {
-                Tok::Eof => {
-                    self.quotes.truncate(depth - 1);
-                    return;
-                }
-                Tok::LParen => parens += 1,
-                Tok::RParen => {
-                    parens = parens.saturating_sub(1);
-                    if parens == 0 && self.resume().tok != Tok::Interpolation {
-                        return;
-                    }
-                }
-                Tok::Interpolation => {
-                    self.nested(Self::skip_interpolation);
-                }
-                _ => {}
-            }
-        }
     }
 }
 

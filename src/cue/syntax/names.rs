@@ -1,8 +1,10 @@
 //! Interned names: one number per distinct identifier text, shared by all files of a load.
 
 use hashbrown::HashTable;
+use rustc_hash::FxHashMap;
 
-/// An interned identifier. Two names are equal exactly if their texts are.
+/// An interned identifier. Two names are equal exactly if their texts are, unless one is the
+/// private name of a hidden field or a `let`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub struct Name(pub u32);
 
@@ -17,6 +19,9 @@ pub struct Names {
     firsts: Vec<u8>,
     /// The names by their texts, each with the hash of its text.
     index: HashTable<(u32, Name)>,
+    /// The private names, by their plain name and their owner. The index does not have them.
+    private: FxHashMap<(Name, Name), Name>,
+    owners: FxHashMap<Name, Name>,
 }
 
 impl Names {
@@ -31,13 +36,36 @@ impl Names {
         if let Some(name) = self.find(hash, text) {
             return name;
         }
+        let name = self.push(text);
+        self.index
+            .insert_unique(spread(hash), (hash, name), |(hash, _)| spread(*hash));
+        name
+    }
+
+    /// Returns a name with the same text, which differs from that of any other owner.
+    pub(crate) fn private(&mut self, plain: Name, owner: &str) -> Name {
+        let owner = self.intern(owner);
+        if let Some(name) = self.private.get(&(plain, owner)) {
+            return *name;
+        }
+
+        let text = self.get(plain).to_owned();
+        let name = self.push(&text);
+        self.private.insert((plain, owner), name);
+        self.owners.insert(name, owner);
+        name
+    }
+
+    pub(crate) fn owner(&self, name: Name) -> Option<&str> {
+        self.owners.get(&name).map(|it| self.get(*it))
+    }
+
+    fn push(&mut self, text: &str) -> Name {
         let name = Name(u32::try_from(self.ends.len()).expect("fewer than 2^32 distinct names"));
         self.text.push_str(text);
         self.ends
             .push(u32::try_from(self.text.len()).expect("names of less than 4 GiB"));
         self.firsts.push(text.bytes().next().unwrap_or_default());
-        self.index
-            .insert_unique(spread(hash), (hash, name), |(hash, _)| spread(*hash));
         name
     }
 

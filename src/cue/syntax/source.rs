@@ -276,16 +276,11 @@ impl Sources {
     /// Compares positions for printing: "no position" first, then absolute file names, then by name
     /// and offset.
     pub fn compare(&self, a: Pos, b: Pos) -> Ordering {
-        let (fa, fb) = (self.file_of(a), self.file_of(b));
-        if fa == fb {
-            return a.cmp(&b);
-        }
-        let key = |f: Option<FileId>| {
-            f.map(|f| {
-                let name = self.get(f).name();
-                (!name.starts_with('/'), name)
-            })
-        };
-        key(fa).cmp(&key(fb)).then_with(|| a.cmp(&b))
+        self.sort_key(a).cmp(&self.sort_key(b))
+    }
+
+    pub(crate) fn sort_key(&self, pos: Pos) -> impl Ord {
+        let name = self.file_of(pos).map(|file| self.get(file).name());
+        (name.map(|it| (!it.starts_with('/'), it)), pos)
     }
 }

@@ -13,7 +13,12 @@ pub(crate) enum Tok {
     Int,
     Float,
     Str,
-    Interpolation,
+    /// A string up to its first `\(`.
+    StrHead,
+    /// The part of a string between two interpolations, from `)` to `\(`.
+    StrMiddle,
+    /// The rest of a string, from the `)` of its last interpolation.
+    StrTail,
     Bottom,
     Null,
     True,
@@ -73,7 +78,7 @@ impl Tok {
             Tok::Int => "INT",
             Tok::Float => "FLOAT",
             Tok::Str => "STRING",
-            Tok::Interpolation => "INTERPOLATION",
+            Tok::StrHead => "INTERPOLATION",
             Tok::Bottom => "_|_",
             _ => self.keyword().unwrap_or_else(|| self.symbol()),
         }
@@ -121,7 +126,7 @@ impl Tok {
             Tok::Arrow => "<-",
             Tok::Tilde => "~",
             Tok::LParen => "(",
-            Tok::RParen => ")",
+            Tok::RParen | Tok::StrMiddle | Tok::StrTail => ")",
             Tok::LBrack => "[",
             Tok::RBrack => "]",
             Tok::LBrace => "{",
@@ -139,7 +144,7 @@ impl Tok {
     pub(crate) fn shows_text(self) -> bool {
         matches!(
             self,
-            Tok::Ident | Tok::Int | Tok::Float | Tok::Str | Tok::Interpolation | Tok::Bottom
+            Tok::Ident | Tok::Int | Tok::Float | Tok::Str | Tok::StrHead | Tok::Bottom
         )
     }
 }

@@ -166,6 +166,8 @@ pub struct Tree {
     pub(crate) expr_lists: Vec<ExprId>,
     pub(crate) decl_lists: Vec<DeclId>,
     pub(crate) comments: HashMap<NodeId, Vec<CommentGroup>>,
+    /// A comment above `a: b: c: 1` describes `c`. For both `a` and `c`, this has the field `a`.
+    pub(crate) commented_chains: HashMap<DeclId, DeclId>,
 }
 
 impl Tree {

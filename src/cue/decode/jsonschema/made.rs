@@ -19,6 +19,10 @@ pub(super) struct Made {
 
 #[derive(Clone, Debug)]
 pub(super) enum What {
+    /// The schema `true`.
+    Anything,
+    /// The schema `false`.
+    Nothing,
     /// An identifier.
     Name(String),
     /// A member of a package; the package itself if there is no member.
@@ -208,6 +212,7 @@ impl Made {
     /// Operands of one operator; a single one is itself.
     pub(super) fn chain(op: Op, mut operands: Vec<Made>) -> Made {
         match operands.len() {
+            0 if op == Op::And => Made::top(),
             1 => operands.remove(0),
             _ => {
                 let pos = operands.first().map_or(Pos::NONE, |x| x.pos);
@@ -218,23 +223,20 @@ impl Made {
 
     /// `_`: anything.
     pub(super) fn top() -> Made {
-        Made::name("_")
+        Made::new(Pos::NONE, What::Anything)
     }
 
     /// Returns an expression that no value matches.
     pub(super) fn nothing() -> Made {
-        Made::call(Made::name("error"), vec![Made::string("disallowed")])
+        Made::new(Pos::NONE, What::Nothing)
     }
 
     pub(super) fn is_top(&self) -> bool {
-        matches!(&self.what, What::Name(name) if name == "_")
+        matches!(self.what, What::Anything)
     }
 
     pub(super) fn is_nothing(&self) -> bool {
-        match &self.what {
-            What::Call(fun, _) => matches!(&fun.what, What::Name(name) if name == "error"),
-            _ => false,
-        }
+        matches!(self.what, What::Nothing)
     }
 }
 
@@ -329,6 +331,11 @@ impl Writer<'_> {
     fn expr_inner(&mut self, made: &Made) -> ExprId {
         let pos = made.pos;
         match &made.what {
+            What::Anything => self.ident("_", pos),
+            What::Nothing => {
+                let error = Made::call(Made::name("error"), vec![Made::string("disallowed")]);
+                self.expr(&error.placed(pos))
+            }
             What::Name(name) => self.ident(name, pos),
             What::Of(path, member) => {
                 if !self.imports.contains(path) {
@@ -494,30 +501,9 @@ impl Writer<'_> {
         id
     }
 
-    /// Text as comments. Only lines that are far too long are broken.
+    /// Text as comments.
     fn comment(&mut self, text: &str, doc: bool, apart: bool) -> CommentGroup {
-        let mut lines = Vec::new();
-        for line in text.lines() {
-            let words: Vec<&str> = line.split_whitespace().collect();
-            let whole = words
-                .iter()
-                .fold("//".to_owned(), |line, word| line + " " + word);
-            if whole.chars().count() <= 100 {
-                lines.push(whole);
-                continue;
-            }
-            let (mut out, mut count) = ("//".to_owned(), 2);
-            for word in words {
-                let more = word.chars().count() + 1;
-                if count + more > 80 && count > 3 {
-                    lines.push(std::mem::replace(&mut out, "//".to_owned()));
-                    count = 3;
-                }
-                out = out + " " + word;
-                count += more;
-            }
-            lines.push(out);
-        }
+        let lines = Vec::from_iter(text.lines().flat_map(comment_lines));
         let list = lines.iter().enumerate().map(|(i, line)| Comment {
             // An empty line parts it from the members above.
             pos: Pos::wish(if i == 0 && apart {
@@ -534,4 +520,26 @@ impl Writer<'_> {
             list: list.collect(),
         }
     }
+}
+
+/// Returns a line of text as comments. It is broken only if it is far too long.
+fn comment_lines(line: &str) -> Vec<String> {
+    let words = || ["//"].into_iter().chain(line.split_whitespace());
+    let whole = Vec::from_iter(words()).join(" ");
+    if whole.chars().count() <= 100 {
+        return vec![whole];
+    }
+
+    let mut lines = Vec::new();
+    let mut words = words().skip(1).peekable();
+    while let Some(first) = words.next() {
+        // With these widths, a schema that `cue` has converted stays the same.
+        let width = if lines.is_empty() { 80 } else { 79 };
+        let mut line = format!("// {first}");
+        while let Some(word) = words.next_if(|it| line.chars().chain(it.chars()).count() < width) {
+            line.extend([" ", word]);
+        }
+        lines.push(line);
+    }
+    lines
 }

@@ -31,22 +31,30 @@ pub(super) struct Schema {
     pub(super) is_deprecated: bool,
 }
 
-/// The constraints that hold for all kinds.
-struct Conjunction {
-    terms: Vec<Made>,
-    /// The kinds that the schema allows.
-    allowed: Kinds,
-    /// The kinds that the terms alone would let pass.
-    passing: Kinds,
+/// What one keyword demands of every value.
+enum Demand {
+    /// The value has one of these kinds. No expression says so yet.
+    Kinds(Kinds),
+    /// The value matches an expression, which lets only these kinds pass.
+    Match(Made, Kinds),
 }
 
-impl Conjunction {
-    fn add(&mut self, term: Made, pos: Pos, kinds: Kinds) {
-        self.allowed &= kinds;
-        self.passing &= kinds;
-        self.terms
-            .extend((!term.is_top()).then(|| term.placed(pos)));
+impl Demand {
+    fn matches(expr: Made, pos: Pos, kinds: Kinds) -> Self {
+        Self::Match(expr.placed(pos), kinds)
     }
+
+    fn is_expression(&self) -> bool {
+        matches!(self, Self::Match(expr, _) if !expr.is_top())
+    }
+}
+
+/// Returns the kinds that meet all demands.
+fn allowed(demands: &[Demand]) -> Kinds {
+    demands.iter().fold(
+        ANY,
+        |all, (Demand::Kinds(kinds) | Demand::Match(_, kinds))| all & kinds,
+    )
 }
 
 impl<'a> Decoder<'a> {
@@ -132,11 +140,7 @@ impl<'a> Decoder<'a> {
         }
 
         let declared = keywords.get("type").map_or(ANY, |it| self.types(it));
-        let mut all = Conjunction {
-            terms: Vec::new(),
-            allowed: kinds & declared,
-            passing: ANY,
-        };
+        let mut all = vec![Demand::Kinds(kinds & declared)];
         add_values(keywords, kinds, &mut all);
         self.add_applicators(keywords, &mut all);
         let by_kind = self.constraints_by_kind(keywords);
@@ -144,12 +148,12 @@ impl<'a> Decoder<'a> {
 
         let texts = ["title", "description"].map(|name| keywords.get(name).and_then(Value::text));
         let doc = Vec::from_iter(texts.into_iter().flatten().map(str::trim)).join("\n\n");
-        let is_only_type = all.terms.is_empty()
+        let is_only_type = !all.iter().any(Demand::is_expression)
             && by_kind.iter().all(|it| it.1.is_empty())
             && doc.is_empty()
             && url.is_none();
 
-        let kinds = all.allowed;
+        let kinds = allowed(&all);
         let mut expr = intersect(all, by_kind);
         if keywords.get("nullable").is_some() && kinds != 0 {
             expr = Made::chain(Op::Or, vec![Made::null(), expr]);
@@ -209,24 +213,26 @@ impl<'a> Decoder<'a> {
         branches
     }
 
-    fn add_applicators(&mut self, keywords: &Keywords<'a>, all: &mut Conjunction) {
+    fn add_applicators(&mut self, keywords: &Keywords<'a>, all: &mut Vec<Demand>) {
         for (keyword, value) in keywords.all() {
             match keyword {
                 "$ref" => match self.reference(value) {
-                    Ok(target) => all.add(target, value.pos, ANY),
+                    Ok(target) => all.push(Demand::matches(target, value.pos, ANY)),
                     Err(problem) => self.error(value.pos, problem),
                 },
                 "allOf" | "anyOf" | "oneOf" => {
-                    let branches = self.branches(keywords, keyword, value, &mut all.allowed);
+                    let mut kinds = allowed(all);
+                    let branches = self.branches(keywords, keyword, value, &mut kinds);
+                    all.push(Demand::Kinds(kinds));
                     combine(keyword, branches, value.pos, all);
                 }
                 "not" => {
                     let excluded = self.subschema(keywords, keyword, ANY).map(|it| it.expr);
-                    all.add(
+                    all.push(Demand::matches(
                         match_n(Made::int(0), Vec::from_iter(excluded)),
                         value.pos,
                         ANY,
-                    );
+                    ));
                 }
                 _ => {}
             }
@@ -234,29 +240,29 @@ impl<'a> Decoder<'a> {
 
         if keywords.among(&["then", "else"]).next().is_some()
             && let Some((condition, value)) = self
-                .subschema(keywords, "if", all.allowed)
+                .subschema(keywords, "if", allowed(all))
                 .zip(keywords.get("if"))
         {
             let [then, otherwise] =
-                [("then", condition.kinds), ("else", all.allowed)].map(|(name, kinds)| {
+                [("then", condition.kinds), ("else", allowed(all))].map(|(name, kinds)| {
                     self.subschema(keywords, name, kinds)
                         .map_or_else(Made::top, |it| it.expr)
                 });
-            all.add(
+            all.push(Demand::matches(
                 Made::call(Made::name("matchIf"), vec![condition.expr, then, otherwise]),
                 value.pos,
                 ANY,
-            );
+            ));
         }
     }
 }
 
 /// Adds `const` and `enum`. An `enum` loses the values that the keywords before it rule out.
-fn add_values(keywords: &Keywords<'_>, mut so_far: Kinds, all: &mut Conjunction) {
+fn add_values(keywords: &Keywords<'_>, mut so_far: Kinds, all: &mut Vec<Demand>) {
     for (keyword, value) in keywords.among(&["type", "const", "enum"]) {
         let values = match keyword {
             "type" => {
-                so_far = all.allowed;
+                so_far = allowed(all);
                 continue;
             }
             "const" => vec![value],
@@ -268,19 +274,23 @@ fn add_values(keywords: &Keywords<'_>, mut so_far: Kinds, all: &mut Conjunction)
 
         let kinds = values.iter().fold(0, |kinds, it| kinds | it.kind());
         let alternatives = values.into_iter().map(Made::exactly).collect();
-        all.add(Made::chain(Op::Or, alternatives), value.pos, kinds);
+        all.push(Demand::matches(
+            Made::chain(Op::Or, alternatives),
+            value.pos,
+            kinds,
+        ));
         so_far &= kinds;
     }
 }
 
 /// Adds `allOf`, `anyOf` or `oneOf`. A branch is left out if the kinds already say the same.
-fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Conjunction) {
+fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Vec<Demand>) {
     let union = |branches: &[Schema]| branches.iter().fold(0, |kinds, it| kinds | it.kinds);
     branches.retain(|branch| branch.kinds != 0);
     if keyword == "anyOf" && branches.len() == 1 {
-        return all.add(branches.remove(0).expr, pos, ANY);
+        return all.push(Demand::matches(branches.remove(0).expr, pos, ANY));
     }
-    all.allowed &= union(&branches);
+    all.push(Demand::Kinds(union(&branches)));
 
     let are_distinct_types = branches.iter().all(|it| it.is_only_type)
         && branches.iter().map(|it| it.kinds.count_ones()).sum::<u32>()
@@ -308,34 +318,42 @@ fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Conjunc
         ("anyOf", _) => match_n(Made::unary(Op::GreaterEqual, Made::int(1)), exprs),
         _ => match_n(Made::int(1), exprs),
     };
-    all.add(term, pos, kinds);
+    all.push(Demand::matches(term, pos, kinds));
 }
 
 fn match_n(count: Made, schemas: Vec<Made>) -> Made {
     Made::call(Made::name("matchN"), vec![count, Made::list(schemas, None)])
 }
 
-fn intersect(mut all: Conjunction, mut by_kind: Vec<(Kinds, Vec<Made>)>) -> Made {
-    by_kind.retain(|it| it.0 & all.allowed != 0);
+fn intersect(mut demands: Vec<Demand>, mut by_kind: Vec<(Kinds, Vec<Made>)>) -> Made {
+    let kinds = allowed(&demands);
+    by_kind.retain(|(kind, _)| kind & kinds != 0);
     if by_kind.is_empty() {
         return Made::nothing();
     }
 
-    if all.passing & !all.allowed != 0 || by_kind.iter().any(|it| !it.1.is_empty()) {
-        let alternatives = by_kind.into_iter().map(|(kind, constraints)| match kind {
-            _ if !constraints.is_empty() => Made::chain(Op::And, constraints),
-            NULL => Made::null(),
-            BOOL => Made::name("bool"),
-            NUMBER => Made::name("number"),
-            STRING => Made::name("string"),
-            LIST => Made::list(Vec::new(), Some(Made::top())),
-            _ => Made::structure(vec![Member::Ellipsis]),
-        });
-        all.terms.push(Made::chain(Op::Or, alternatives.collect()));
-    }
-    if all.terms.is_empty() {
-        Made::top()
-    } else {
-        Made::chain(Op::And, all.terms)
+    // Beside `enum: ["a", "b"]`, the type `string` need not be written.
+    demands.retain(Demand::is_expression);
+    let is_implied = allowed(&demands) == kinds && by_kind.iter().all(|it| it.1.is_empty());
+    let choice =
+        (!is_implied).then(|| Made::chain(Op::Or, by_kind.into_iter().map(alternative).collect()));
+
+    let expressions = demands.into_iter().filter_map(|demand| match demand {
+        Demand::Match(expr, _) => Some(expr),
+        Demand::Kinds(_) => None,
+    });
+    Made::chain(Op::And, expressions.chain(choice).collect())
+}
+
+/// Returns the expression for the values of one kind.
+fn alternative((kind, constraints): (Kinds, Vec<Made>)) -> Made {
+    match kind {
+        _ if !constraints.is_empty() => Made::chain(Op::And, constraints),
+        NULL => Made::null(),
+        BOOL => Made::name("bool"),
+        NUMBER => Made::name("number"),
+        STRING => Made::name("string"),
+        LIST => Made::list(Vec::new(), Some(Made::top())),
+        _ => Made::structure(vec![Member::Ellipsis]),
     }
 }

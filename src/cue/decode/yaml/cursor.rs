@@ -172,3 +172,8 @@ pub(super) fn is_space(c: char) -> bool {
 pub(super) fn is_in_name(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '_' | '-')
 }
+
+/// Returns true for a sign that ends a key or a value in brackets, also without a space before it.
+pub(super) fn ends_flow_item(c: char) -> bool {
+    matches!(c, ']' | '}' | ',' | ':' | '?')
+}

@@ -7,7 +7,7 @@ mod block;
 mod flow;
 
 use super::comments::Paragraphs;
-use super::cursor::{Cursor, is_in_name, is_space};
+use super::cursor::{Cursor, ends_flow_item, is_in_name, is_space};
 use super::node::{Bad, Comments, Node, NodeId, NodeKind, bad};
 use super::tags::Directives;
 use super::text;
@@ -170,13 +170,10 @@ impl<'a> DocumentReader<'a> {
 
     fn anchor_name(&mut self) -> Result<&'a str, Bad> {
         self.cursor.take(1);
-        let name = self.cursor.take_while(is_in_name);
-        if name.is_empty()
-            || self
-                .cursor
-                .peek()
-                .is_some_and(|c| !is_space(c) && !"?:,]}".contains(c))
-        {
+        let name = self
+            .cursor
+            .take_while(|c| !is_space(c) && !ends_flow_item(c));
+        if name.is_empty() || !name.chars().all(is_in_name) {
             return self
                 .cursor
                 .fail("the name of an anchor has only letters, digits, - and _");

@@ -2,6 +2,21 @@
 
 use crate::number::parse_literal;
 use crate::syntax::tree::LitKind;
+use std::borrow::Cow;
+
+type Test = fn(&str) -> bool;
+
+/// The types of YAML's core schema. The first that fits is taken, so a huge integer is a float.
+const TYPES: [(&str, Test); 6] = [
+    ("!!null", |it| it.is_empty() || is_word(it, &["null", "~"])),
+    ("!!bool", |it| is_word(it, &["true", "false"])),
+    ("!!int", |it| integer(&numeral(it))),
+    ("!!float", |it| {
+        numeral(it).parse().is_ok_and(f64::is_finite)
+    }),
+    ("!!float", is_infinity),
+    ("!!float", |it| matches!(it, ".nan" | ".NaN" | ".NAN")),
+];
 
 /// The meaning of a scalar.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -62,27 +77,32 @@ fn float_literal(text: &str) -> Option<String> {
 
 /// Returns the tag of a scalar without one: the rules of YAML 1.1 that the reference keeps.
 pub(super) fn resolve(text: &str) -> &'static str {
-    match text {
-        "" | "~" | "null" | "Null" | "NULL" => return "!!null",
-        "true" | "True" | "TRUE" | "false" | "False" | "FALSE" => return "!!bool",
-        ".nan" | ".NaN" | ".NAN" | ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF"
-        | "-.inf" | "-.Inf" | "-.INF" => return "!!float",
-        _ => {}
+    let mut types = TYPES.iter();
+    types
+        .find(|(_, fits)| fits(text))
+        .map_or("!!str", |(tag, _)| tag)
+}
+
+/// Returns true for the three spellings that YAML gives its words: `null`, `Null` and `NULL`.
+pub(crate) fn is_word(text: &str, words: &[&str]) -> bool {
+    let mut same = words.iter().filter(|word| word.eq_ignore_ascii_case(text));
+    same.any(|word| text[1..] == word[1..] || !text.contains(char::is_lowercase))
+}
+
+/// Returns a number without its separators, which may follow a first digit or sign.
+fn numeral(text: &str) -> Cow<'_, str> {
+    if text.starts_with(|c: char| c.is_ascii_digit() || "+-".contains(c)) {
+        text.replace('_', "").into()
+    } else {
+        text.into()
     }
-    match text.as_bytes()[0] {
-        b'.' if float(text) => "!!float",
-        b'0'..=b'9' | b'+' | b'-' => {
-            let plain: String = text.chars().filter(|c| *c != '_').collect();
-            if integer(&plain) {
-                "!!int"
-            } else if float(&plain) {
-                "!!float"
-            } else {
-                "!!str"
-            }
-        }
-        _ => "!!str",
-    }
+}
+
+fn is_infinity(text: &str) -> bool {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    unsigned
+        .strip_prefix('.')
+        .is_some_and(|it| is_word(it, &["inf"]))
 }
 
 /// Integers of 64 bits in base 10, and with `0x`, `0o`, `0b` or a leading zero in others.
@@ -107,21 +127,4 @@ fn integer(text: &str) -> bool {
         Ok(n) if negative => n <= 1 << 63,
         Ok(n) => !signed || n < 1 << 63,
     }
-}
-
-/// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`, if it is a number of 64 bits.
-fn float(text: &str) -> bool {
-    let body = text.strip_prefix(['-', '+']).unwrap_or(text);
-    let (mantissa, exponent) = match body.find(['e', 'E']) {
-        Some(at) => (&body[..at], Some(&body[at + 1..])),
-        None => (body, None),
-    };
-    let digits = |t: &str| !t.is_empty() && t.bytes().all(|b| b.is_ascii_digit());
-    let mantissa_fits = match mantissa.split_once('.') {
-        Some(("", fraction)) => digits(fraction),
-        Some((whole, fraction)) => digits(whole) && (fraction.is_empty() || digits(fraction)),
-        None => digits(mantissa),
-    };
-    let exponent_fits = exponent.is_none_or(|e| digits(e.strip_prefix(['-', '+']).unwrap_or(e)));
-    mantissa_fits && exponent_fits && body.parse::<f64>().is_ok_and(f64::is_finite)
 }

@@ -2,7 +2,7 @@
 //!
 //! A *margin* is the first column that belongs to a node.
 
-use super::cursor::{BLANKS, Cursor, is_space};
+use super::cursor::{BLANKS, Cursor, ends_flow_item, is_space};
 use super::node::Bad;
 
 /// The characters after a backslash, and those that they stand for.
@@ -16,7 +16,11 @@ pub(super) fn plain(
     is_in_flow: bool,
 ) -> Result<String, Bad> {
     let start = cursor.line;
-    let is_sign = |c| c == ':' || is_in_flow && ",?[]{}".contains(c);
+    let is_sign = |c| match c {
+        ':' => true,
+        '[' | '{' => is_in_flow,
+        _ => is_in_flow && ends_flow_item(c),
+    };
     let mut text = String::new();
     let mut length = 0;
 

@@ -7,26 +7,32 @@ use super::scope::{Block, Scope};
 use crate::eval::model::kind::{ArcType, Kind};
 use crate::eval::model::label::{self, Label};
 use crate::eval::model::program::{DId, Decl, Expr, Op, SId, XId};
-use crate::eval::model::value::{Data, Val};
+use crate::eval::model::value::Data;
 use crate::eval::model::vertex::{Conjunct, EnvId, VId};
-use crate::print::origin::{Attribute, add_new};
+use crate::print::origin::add_new;
 use crate::syntax::deeper;
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, DeclId, ExprId, NodeId};
 
-/// The parts of a value, by the way in which they are printed.
-#[derive(Default)]
-struct Parts {
-    /// Expressions that are joined to the struct with `&`.
-    operands: Vec<(XId, Scope)>,
-    embedded: Vec<(XId, Scope)>,
-    constants: Vec<XId>,
-    fields: Vec<Field>,
-    field_index: FxHashMap<Label, usize>,
-    attributes: Vec<Attribute>,
-    has_literal: bool,
-    has_ellipsis: bool,
-    has_let: bool,
+/// One of the expressions that a value is unified from.
+#[derive(Clone, Copy)]
+struct Term {
+    x: XId,
+    scope: Scope,
+    role: Role,
+}
+
+/// Where a term is printed.
+#[derive(Clone, Copy, PartialEq)]
+enum Role {
+    /// Before the braces, joined with `&`.
+    Operand,
+    /// Inside the braces.
+    Embedded,
+    /// Inside the braces too, but unified with the other constants first.
+    Constant,
+    /// Member by member, together with the other literals. The term has the scope of its members.
+    Merged(SId),
 }
 
 struct Field {
@@ -41,136 +47,154 @@ impl Printer<'_> {
     /// `v` is the vertex whose conjuncts these are, if references from outside may lead into it.
     pub(super) fn merged(&mut self, conjuncts: Vec<(XId, Scope)>, v: VId) -> ExprId {
         if let [(x, scope)] = conjuncts[..]
-            && self.stays_whole(x)
+            && self.role(x) == Some(Role::Embedded)
         {
             return self.whole_literal(x, scope, v);
         }
-        let mut parts = Parts::default();
+
         self.open(Block::default());
-        self.sort_parts(conjuncts, false, &mut parts);
+        let terms = self.terms(conjuncts);
+        let with_role = |role| terms.iter().filter(move |it| it.role == role);
+        let mut operands =
+            Vec::from_iter(with_role(Role::Operand).map(|it| self.expression(it.x, it.scope)));
 
-        let mut operands: Vec<ExprId> = parts
-            .operands
-            .iter()
-            .map(|(x, scope)| self.expression(*x, *scope))
-            .collect();
-        *self.block() = Block::of_vertex(if parts.fields.is_empty() {
-            VId::NONE
+        // The operands stand outside the braces, so only from here on can a field hide a name.
+        let fields = self.fields_of(&terms);
+        *self.block() = Block::of_vertex(if fields.is_empty() { VId::NONE } else { v });
+        self.block().labels.extend(fields.iter().map(|it| it.label));
+
+        let mut embedded =
+            Vec::from_iter(with_role(Role::Embedded).map(|it| self.expression(it.x, it.scope)));
+        let constants = Vec::from_iter(with_role(Role::Constant).map(|it| it.x));
+        embedded.extend(self.unified_constants(&constants));
+
+        let members = self.members(&terms, &embedded, &fields);
+        let only_embeds = members.len() == embedded.len()
+            && !self.declares(&terms, |it| matches!(it, Decl::Let { .. }));
+        let are_braces_spare = if operands.is_empty() && embedded.is_empty() {
+            // `{}` says that the value is a struct, and `{_}` says nothing.
+            literals(&terms).all(|(it, _)| self.ev.program.struct_lit(it).embeds)
         } else {
-            v
-        });
-        self.block().labels.extend(parts.field_index.keys());
-        let mut embedded: Vec<ExprId> = parts
-            .embedded
-            .iter()
-            .map(|(x, scope)| self.expression(*x, *scope))
-            .collect();
-        embedded.extend(self.unified_constants(&parts.constants));
-
-        let has_members = !parts.fields.is_empty()
-            || !parts.attributes.is_empty()
-            || parts.has_ellipsis
-            || parts.has_let;
-        let needs_braces = match (operands.len(), embedded.len()) {
-            (0, 0) => parts.has_literal,
-            (0, 1) | (_, 0) => false,
-            _ => true,
+            embedded.is_empty() || operands.len() + embedded.len() == 1
         };
-        if has_members || needs_braces {
-            let members = self.members(parts, &embedded);
-            operands.push(self.close(members));
-        } else {
+
+        if only_embeds && are_braces_spare {
             self.blocks.pop();
             operands.extend(embedded);
+        } else {
+            operands.push(self.close(members));
         }
         self.joined(Op::And, &operands)
     }
 
-    /// Returns true for a literal with a pattern, a clause, a computed label or an alias.
-    fn stays_whole(&self, x: XId) -> bool {
-        let Expr::Struct(literal) = self.ev.program.expr(x) else {
-            return false;
+    /// Flattens conjuncts, with what their literals embed, in the order of the text.
+    fn terms(&mut self, conjuncts: Vec<(XId, Scope)>) -> Vec<Term> {
+        let stacked = |list: Vec<_>, role| {
+            list.into_iter()
+                .rev()
+                .map(move |(x, scope)| Term { x, scope, role })
         };
-        self.ev
-            .program
-            .struct_decls(literal)
-            .iter()
-            .any(|d| match self.ev.program.decl(*d) {
-                Decl::Field { .. } => self.ev.origins().label_alias(*d).is_some(),
-                Decl::Let { .. } | Decl::Embed(_) | Decl::Ellipsis => false,
-                _ => true,
-            })
-    }
+        let mut left = Vec::from_iter(stacked(conjuncts, Role::Operand));
+        let mut terms = Vec::new();
 
-    fn is_constant(&self, x: XId) -> bool {
-        deeper(|| match self.ev.program.expr(x) {
-            Expr::Val(value) => value.vertex().is_none(),
-            Expr::Bound(_, x) | Expr::Unary(_, x) => self.is_constant(x),
-            Expr::Binary(_, a, b) => self.is_constant(b) && self.is_constant(a),
-            _ => false,
-        })
-    }
-
-    fn sort_parts(&mut self, conjuncts: Vec<(XId, Scope)>, is_embedded: bool, parts: &mut Parts) {
-        for (x, scope) in if is_embedded {
-            conjuncts
-        } else {
-            self.split(conjuncts)
-        } {
-            match self.ev.program.expr(x) {
-                Expr::Val(Val {
-                    data: Data::Vertex(v),
-                    ..
-                }) => {
-                    let conjuncts = self.written_conjuncts(v);
-                    deeper(|| self.sort_parts(conjuncts, is_embedded, parts));
-                }
-                Expr::Struct(_) if self.stays_whole(x) => parts.embedded.push((x, scope)),
-                Expr::Struct(literal) => deeper(|| self.sort_members(x, literal, scope, parts)),
-                _ if self.is_constant(x) => parts.constants.push(x),
-                _ if is_embedded => parts.embedded.push((x, scope)),
-                _ => parts.operands.push((x, scope)),
+        while let Some(mut term) = left.pop() {
+            let expr = self.ev.program.expr(term.x);
+            if let (Expr::Binary(Op::And, a, b), Role::Operand) = (expr, term.role) {
+                left.extend([b, a].map(|x| Term { x, ..term }));
+                continue;
             }
-        }
-    }
+            if let Expr::Val(value) = expr
+                && let Some(v) = value.vertex()
+            {
+                left.extend(stacked(self.written_conjuncts(v), term.role));
+                continue;
+            }
 
-    fn sort_members(&mut self, x: XId, literal: SId, outer: Scope, parts: &mut Parts) {
-        let scope = self.inner(outer);
-        parts.has_literal |= !self.ev.program.struct_lit(literal).embeds;
-        if self.profile.attributes {
-            add_new(
-                &mut parts.attributes,
-                self.ev.origins().attributes_of_struct(x),
-            );
-        }
-
-        let mut embedded = Vec::new();
-        let mut own = FxHashSet::default();
-        for d in self.ev.program.struct_decls(literal) {
-            match self.ev.program.decl(*d) {
-                Decl::Field { label, arc, .. } => {
-                    let index = *parts.field_index.entry(label).or_insert(parts.fields.len());
-                    if index == parts.fields.len() {
-                        parts.fields.push(Field {
-                            label,
-                            arc,
-                            row: 0,
-                            decls: Vec::new(),
+            term.role = self.role(term.x).unwrap_or(term.role);
+            if let Role::Merged(literal) = term.role {
+                term.scope = self.inner(term.scope);
+                for d in self.ev.program.struct_decls(literal).iter().rev() {
+                    if let Decl::Embed(x) = self.ev.program.decl(*d) {
+                        left.push(Term {
+                            x,
+                            role: Role::Embedded,
+                            ..term
                         });
                     }
-                    let field = &mut parts.fields[index];
-                    field.arc = field.arc.min(arc);
-                    field.decls.push((*d, scope));
-                    if own.insert(label) {
-                        field.row = field.row.max(own.len());
-                    }
                 }
-                Decl::Embed(x) => embedded.push((x, scope)),
-                Decl::Ellipsis => parts.has_ellipsis = true,
-                _ => parts.has_let = true,
+            }
+            terms.push(term);
+        }
+        terms
+    }
+
+    /// Returns the role of an expression, unless it is printed where it was written.
+    fn role(&self, x: XId) -> Option<Role> {
+        let program = &self.ev.program;
+        if let Expr::Struct(literal) = program.expr(x) {
+            // A pattern, a clause, a computed label or an alias depends on its own braces.
+            let can_move = |d: &DId| match program.decl(*d) {
+                Decl::Field { .. } => self.ev.origins().label_alias(*d).is_none(),
+                other => matches!(other, Decl::Let { .. } | Decl::Embed(_) | Decl::Ellipsis),
+            };
+            let is_plain = program.struct_decls(literal).iter().all(can_move);
+            return Some(if is_plain {
+                Role::Merged(literal)
+            } else {
+                Role::Embedded
+            });
+        }
+
+        let mut parts = vec![x];
+        while let Some(part) = parts.pop() {
+            match program.expr(part) {
+                Expr::Val(value) if value.vertex().is_none() => {}
+                Expr::Bound(..) | Expr::Unary(..) | Expr::Binary(..) => {
+                    program.push_parts(part, &mut parts)
+                }
+                _ => return None,
             }
         }
-        self.sort_parts(embedded, true, parts);
+        Some(Role::Constant)
+    }
+
+    fn declares(&self, terms: &[Term], fits: fn(Decl) -> bool) -> bool {
+        let mut decls = literals(terms).flat_map(|(it, _)| self.ev.program.struct_decls(it));
+        decls.any(|d| fits(self.ev.program.decl(*d)))
+    }
+
+    /// Groups the fields of the merged literals by their labels.
+    fn fields_of(&self, terms: &[Term]) -> Vec<Field> {
+        let mut fields = Vec::new();
+        let mut indexes = FxHashMap::default();
+
+        for (literal, term) in literals(terms) {
+            let mut own = FxHashSet::default();
+            for d in self.ev.program.struct_decls(literal) {
+                let Decl::Field { label, arc, .. } = self.ev.program.decl(*d) else {
+                    continue;
+                };
+                let index = *indexes.entry(label).or_insert_with(|| {
+                    fields.push(Field {
+                        label,
+                        arc,
+                        row: 0,
+                        decls: Vec::new(),
+                    });
+                    fields.len() - 1
+                });
+
+                let field = &mut fields[index];
+                field.arc = field.arc.min(arc);
+                field.decls.push((*d, term.scope));
+                if own.insert(label) {
+                    field.row = field.row.max(own.len());
+                }
+            }
+        }
+
+        fields.sort_by_key(|field| field.row);
+        fields
     }
 
     /// Returns the value of some constants, unless that is `_`. A literal keeps its spelling.
@@ -190,12 +214,19 @@ impl Printer<'_> {
         printed
     }
 
-    fn members(&mut self, mut parts: Parts, embedded: &[ExprId]) -> Vec<DeclId> {
-        let mut members = self.attribute_members(&parts.attributes);
+    fn members(&mut self, terms: &[Term], embedded: &[ExprId], fields: &[Field]) -> Vec<DeclId> {
+        let mut attributes = Vec::new();
+        for (_, term) in literals(terms).filter(|_| self.profile.attributes) {
+            add_new(
+                &mut attributes,
+                self.ev.origins().attributes_of_struct(term.x),
+            );
+        }
+
+        let mut members = self.attribute_members(&attributes);
         members.extend(embedded.iter().map(|x| self.out.embed(*x)));
-        parts.fields.sort_by_key(|field| field.row);
-        members.extend(parts.fields.iter().map(|field| self.merged_field(field)));
-        if parts.has_ellipsis {
+        members.extend(fields.iter().map(|field| self.merged_field(field)));
+        if self.declares(terms, |it| matches!(it, Decl::Ellipsis)) {
             members.push(self.out.decl(tree::Decl::Ellipsis { pos: Pos::NONE }));
         }
         members
@@ -334,4 +365,11 @@ impl Printer<'_> {
             _ => self.out.paren(printed),
         }
     }
+}
+
+fn literals(terms: &[Term]) -> impl Iterator<Item = (SId, &Term)> {
+    terms.iter().filter_map(|term| match term.role {
+        Role::Merged(literal) => Some((literal, term)),
+        _ => None,
+    })
 }

@@ -1,8 +1,6 @@
 //! Prints labels, and chooses new names that collide with none that the value uses.
 
-mod lots;
-
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Printer;
 use crate::eval::Evaluator;
@@ -11,15 +9,14 @@ use crate::eval::model::program::{Decl, Expr, XId};
 use crate::eval::model::vertex::VId;
 use crate::syntax::literal;
 use crate::syntax::tree::ExprId;
-use lots::NameGenerator;
 use md5::{Digest, Md5};
 
 #[derive(Default)]
 pub(super) struct NewNames {
     /// The names in use. They are collected when the first new name is needed.
     taken: Option<FxHashSet<String>>,
-    for_lets: NameGenerator,
-    for_aliases: NameGenerator,
+    /// The last number that each name was given.
+    counts: FxHashMap<String, usize>,
 }
 
 impl Printer<'_> {
@@ -56,24 +53,33 @@ impl Printer<'_> {
 
     /// Returns an unused name, which is `name` if that is free.
     pub(super) fn unique(&mut self, name: &str) -> String {
-        let taken = self
-            .names
-            .taken
-            .get_or_insert_with(|| names_in(self.ev, self.root));
-        self.names
-            .for_lets
-            .first(name, |name| taken.insert(name.to_owned()))
+        if self.reserve(name) {
+            name.to_owned()
+        } else {
+            self.numbered(name)
+        }
     }
 
-    /// Returns an unused name that starts with `name`.
-    pub(super) fn drawn(&mut self, name: &str) -> String {
+    /// Returns an unused name such as `name_1`.
+    pub(super) fn numbered(&mut self, name: &str) -> String {
+        loop {
+            let count = self.names.counts.entry(name.to_owned()).or_default();
+            *count += 1;
+
+            let numbered = format!("{name}_{count}");
+            if self.reserve(&numbered) {
+                return numbered;
+            }
+        }
+    }
+
+    /// Returns false if the name is in use.
+    fn reserve(&mut self, name: &str) -> bool {
         let taken = self
             .names
             .taken
             .get_or_insert_with(|| names_in(self.ev, self.root));
-        self.names
-            .for_aliases
-            .any(name, |name| taken.insert(name.to_owned()))
+        taken.insert(name.to_owned())
     }
 }
 

@@ -187,7 +187,7 @@ impl Printer<'_> {
             return self.ident(&name);
         }
         let known = self.blocks[block].aliases.get(&label).cloned();
-        let alias = known.unwrap_or_else(|| self.drawn(if is_plain { &name } else { "X" }));
+        let alias = known.unwrap_or_else(|| self.numbered(if is_plain { &name } else { "X" }));
         let reference = self.ident(&alias);
         self.blocks[block].aliases.insert(label, alias);
         reference
@@ -224,7 +224,7 @@ impl Printer<'_> {
                 .filter(|import| import.1 == path)
                 .filter_map(|import| import.0.clone())
                 .find(|other| *other != name);
-            name = renamed.unwrap_or_else(|| self.drawn(&name));
+            name = renamed.unwrap_or_else(|| self.numbered(&name));
         }
 
         let import = ((name != usual).then(|| name.clone()), path.to_owned());

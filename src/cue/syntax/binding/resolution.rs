@@ -50,6 +50,8 @@ type AliasName = (Option<ExprId>, Name);
 #[derive(Default)]
 pub(crate) struct Resolution {
     pub(crate) references: FxHashMap<ExprId, Reference>,
+    /// The references with a `?` that stand in a `try`.
+    pub(crate) caught: FxHashSet<ExprId>,
     /// The aliases and `let`s that have to be used, by their declarations.
     pub(super) aliases: FxHashMap<DeclId, Vec<(AliasName, Pos)>>,
     pub(super) used_aliases: FxHashSet<AliasName>,

@@ -83,7 +83,7 @@ impl Parser<'_> {
     fn is_at_closer(&self) -> bool {
         matches!(
             self.token.tok,
-            Tok::RBrace | Tok::RBrack | Tok::RParen | Tok::Eof
+            Tok::RBrace | Tok::RBrack | Tok::RParen | Tok::StrMiddle | Tok::StrTail | Tok::Eof
         )
     }
 }

@@ -69,7 +69,7 @@ impl Parser<'_> {
             Tok::LBrace => self.nested(Self::structure)?,
             Tok::LBrack => self.nested(Self::list)?,
             Tok::LParen => self.nested(Self::parentheses)?,
-            Tok::Interpolation => self.nested(Self::interpolation)?,
+            Tok::StrHead => self.nested(Self::interpolation)?,
             tok if tok.keyword().is_some() => self.reference(),
             _ => self.nested(Self::prefixed)?,
         })
@@ -116,20 +116,16 @@ impl Parser<'_> {
     fn interpolation(&mut self) -> Result<ExprId> {
         let pos = self.pos();
         let mut parts = Items::new();
-        while self.is_at(Tok::Interpolation) {
+        while !self.is_at(Tok::StrTail) {
             parts.push(self.literal(LitKind::Piece));
-            self.expect(Tok::LParen)?;
             let inner = self.expression()?;
             parts.push(inner);
+
             self.skip_line_end();
             self.give_comments(NodeId::Expr(inner), CommentGroup::AFTER);
-            if !self.is_at(Tok::RParen) {
+            if !matches!(self.token.tok, Tok::StrMiddle | Tok::StrTail) {
                 return self.expected("')' for string interpolation");
             }
-
-            let space = self.token.rel;
-            self.token = self.lexer.resume();
-            self.token.rel = space;
         }
         parts.push(self.literal(LitKind::Piece));
 

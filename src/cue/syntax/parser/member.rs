@@ -6,8 +6,8 @@ use super::{Parser, Result, Stopped, append, run_from};
 use crate::syntax::source::{Pos, Rel};
 use crate::syntax::token::Tok;
 use crate::syntax::tree::{
-    Alias, AttrId, Attribute, Attrs, CommentGroup, Constraint, Decl, Decls, Expr, ExprId, Field,
-    FieldExtra, Ident, LitKind, NodeId, PostfixAlias,
+    Alias, AttrId, Attribute, Attrs, CommentGroup, Constraint, Decl, DeclId, Decls, Expr, ExprId,
+    Field, FieldExtra, Ident, LitKind, NodeId, PostfixAlias,
 };
 use smallvec::SmallVec;
 
@@ -53,7 +53,34 @@ impl Parser<'_> {
         let add = |it: &mut Self| read(it).map(|decl| it.tree.push_decl(decl));
         let id = self.with_comments(add, |it, id| it.tree.comment_holder(id))?;
         self.members.push(id);
-        self.end_item(self.tree.comment_holder(id), Tok::RBrace, "struct literal")
+        self.end_item(self.tree.comment_holder(id), Tok::RBrace, "struct literal")?;
+
+        if !self.tree.comments(NodeId::Decl(id)).is_empty() {
+            self.record_chain(id);
+        }
+        Ok(())
+    }
+
+    /// Records how far the fixed labels of a member such as `a: b: [string]: 1` go.
+    fn record_chain(&mut self, head: DeclId) {
+        let tree = &mut self.tree;
+        let mut end = head;
+        while let Decl::Field(outer) = tree.decl(end)
+            && let Expr::Struct {
+                decls,
+                braces: false,
+                ..
+            } = tree.expr(outer.value)
+            && let [next] = *tree.decl_list(decls)
+            && let Decl::Field(inner) = tree.decl(next)
+            && let Expr::Ident(_) | Expr::Literal(..) = tree.expr(inner.label)
+        {
+            end = next;
+        }
+
+        if end != head {
+            tree.commented_chains.extend([(head, head), (end, head)]);
+        }
     }
 
     fn declaration(&mut self) -> Result<Decl> {

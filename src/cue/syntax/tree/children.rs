@@ -1,9 +1,30 @@
 //! Lists the expressions inside an expression.
 
-use super::{Clause, Expr, ExprId, Tree};
+use super::{Clause, Expr, ExprId, Op, Tree};
 use smallvec::{SmallVec, smallvec};
 
 impl Tree {
+    /// Returns the operands of `a | b | c`.
+    pub(crate) fn alternatives(&self, x: ExprId) -> Vec<ExprId> {
+        let mut found = Vec::new();
+        let mut left = vec![x];
+        while let Some(x) = left.pop() {
+            match self.expr(x) {
+                Expr::Binary(Op::Or, first, second, _) => left.extend([second, first]),
+                _ => found.push(x),
+            }
+        }
+        found
+    }
+
+    /// Returns an alternative without the `*` that makes it a default.
+    pub(crate) fn without_marks(&self, mut x: ExprId) -> ExprId {
+        while let Expr::Unary(Op::Multiply, marked) = self.expr(x) {
+            x = marked;
+        }
+        x
+    }
+
     /// Returns the operands of an expression. A struct has none, and the name in a selector is
     /// no operand.
     pub(crate) fn operands(&self, x: ExprId) -> SmallVec<[ExprId; 4]> {
