@@ -57,7 +57,6 @@ pub(super) struct Lowerer<'a> {
     /// The expression of each computed label. It is 0 while the label is being lowered.
     computed_labels: FxHashMap<ExprId, XId>,
     steps: Vec<Step>,
-    in_try: u32,
     errors: Vec<MsgId>,
 }
 
@@ -169,7 +168,6 @@ impl<'a> Lowerer<'a> {
             first_import,
             computed_labels: FxHashMap::default(),
             steps: Vec::new(),
-            in_try: 0,
             errors: Vec::new(),
         }
     }

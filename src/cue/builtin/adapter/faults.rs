@@ -70,9 +70,7 @@ impl EvaluatorHost<'_> {
         for place in at {
             match place {
                 Place::Value(h) => places.push(self.ev.view().pos_of(self.plain(*h))),
-                Place::Parts(h) => {
-                    self.ev.view().positions_of(self.val(*h), &mut places);
-                }
+                Place::Parts(h) => places.extend(self.ev.view().positions_of(self.val(*h))),
             }
         }
         self.push_error(code, template, args, places)

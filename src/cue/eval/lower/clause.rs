@@ -28,10 +28,7 @@ impl Lowerer<'_> {
             lowered.push(self.clause(*clause));
         }
 
-        let body = match written.last() {
-            Some(tree::Clause::Try { binding: None, .. }) => self.attempt(body),
-            _ => self.expr(body),
-        };
+        let body = self.expr(body);
         self.steps.truncate(outer_steps);
         let orelse = self
             .tree
@@ -108,19 +105,11 @@ impl Lowerer<'_> {
                 pos,
                 binding: Some((name, value)),
             } => {
-                let value = self.attempt(value);
+                let value = self.expr(value);
                 let label = self.variable(Step::Words("try[]"), name);
                 Clause::Try { label, value, pos }
             }
         }
-    }
-
-    /// Lowers an expression in which a reference may end in `?`.
-    fn attempt(&mut self, x: ExprId) -> XId {
-        self.in_try += 1;
-        let lowered = self.expr(x);
-        self.in_try -= 1;
-        lowered
     }
 
     fn variable(&mut self, step: Step, ident: Ident) -> Label {

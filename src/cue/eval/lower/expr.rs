@@ -4,7 +4,7 @@ use super::Lowerer;
 use crate::eval::model::error::Arg;
 use crate::eval::model::kind::Code;
 use crate::eval::model::program::{Elem, Expr, Op, Run, XId};
-use crate::eval::model::value::{Data, Val};
+use crate::eval::model::value::Data;
 use crate::eval::view::source_text;
 use crate::syntax::literal::{self, Content, Quotes};
 use crate::syntax::tree::{self, ExprId, LitKind, Text};
@@ -28,9 +28,18 @@ impl Lowerer<'_> {
                 self.add(Expr::Struct(s), pos, x)
             }
             tree::Expr::List { items, .. } => self.list(x, items),
-            tree::Expr::Unary(op, y) => self.unary(x, op, y),
+            tree::Expr::Unary(Op::Multiply, _) => {
+                self.fail(pos, "preference mark not allowed at this position", vec![])
+            }
+            tree::Expr::Unary(op, operand) => {
+                // An operator that compares makes a bound, as in `<10`.
+                let compares = op.precedence() == Op::Equal.precedence();
+                let make = if compares { Expr::Bound } else { Expr::Unary };
+                let operand = self.expr(operand);
+                self.add(make(op, operand), pos, x)
+            }
             tree::Expr::Binary(Op::Or, ..) => self.disjunction(x),
-            tree::Expr::Binary(op, a, b, _) => self.binary(x, op, a, b),
+            tree::Expr::Binary(..) => self.binary(x),
             tree::Expr::Paren(y, _) => self.expr(y),
             tree::Expr::Selector(..)
             | tree::Expr::Index(..)
@@ -267,115 +276,76 @@ impl Lowerer<'_> {
         self.add(Expr::List(run), pos, x)
     }
 
-    fn unary(&mut self, x: ExprId, op: Op, y: ExprId) -> XId {
-        let pos = self.tree.pos(x);
-        match op {
-            Op::Not | Op::Add | Op::Subtract => {
-                let y = self.expr(y);
-                self.add(Expr::Unary(op, y), pos, x)
-            }
-            Op::Multiply => self.fail(pos, "preference mark not allowed at this position", vec![]),
-            _ => {
-                let y = self.expr(y);
-                self.add(Expr::Bound(op, y), pos, x)
-            }
-        }
-    }
-
-    fn binary(&mut self, x: ExprId, op: Op, a: ExprId, b: ExprId) -> XId {
-        // A long chain of one operator nests to the left, so use a loop instead of recursion.
-        let mut spine = vec![(x, op, b)];
-        let mut left = a;
-        while let tree::Expr::Binary(op, a, b, _) = self.tree.expr(left)
+    /// A long chain nests to the left, so it is lowered in a loop, from its first operand on.
+    fn binary(&mut self, mut x: ExprId) -> XId {
+        let mut operations = Vec::new();
+        while let tree::Expr::Binary(op, left, right, _) = self.tree.expr(x)
             && op != Op::Or
         {
-            spine.push((left, op, b));
-            left = a;
+            operations.push((x, op, right));
+            x = left;
         }
-        let mut source = left;
-        let mut out = self.expr(left);
-        for (x, op, b) in spine.into_iter().rev() {
-            let right = self.expr(b);
-            if op != Op::And {
-                self.must_be_concrete(source, op, out);
-                self.must_be_concrete(b, op, right);
-            }
-            let pos = self.tree.pos(x);
-            out = self.add(Expr::Binary(op, out, right), pos, x);
-            source = x;
-        }
-        out
+
+        let first_op = operations.last().map_or(Op::And, |(_, op, _)| *op);
+        let first = self.operand(first_op, x);
+        operations.into_iter().rfold(first, |left, (x, op, right)| {
+            let right = self.operand(op, right);
+            self.add(Expr::Binary(op, left, right), self.tree.pos(x), x)
+        })
     }
 
-    fn must_be_concrete(&mut self, source: ExprId, op: Op, x: XId) {
-        if self.e.view().can_be_concrete(x) {
-            return;
+    /// `int + 1` can never have a value, so it is a mistake even where nothing evaluates it.
+    fn operand(&mut self, op: Op, x: ExprId) -> XId {
+        let lowered = self.expr(x);
+        if op == Op::And || self.e.view().can_be_concrete(lowered) {
+            return lowered;
         }
-        let text = source_text::text(&self.tree, source, &self.e.names);
-        let pos = self.tree.pos(source);
-        let args = vec![Arg::Text(text.into()), Arg::Op(op)];
+
+        let text = source_text::text(&self.tree, x, &self.e.names);
+        let template = "invalid operand {} ('{}' requires concrete value)";
         self.fail(
-            pos,
-            "invalid operand {} ('{}' requires concrete value)",
-            args,
-        );
+            self.tree.pos(x),
+            template,
+            vec![Arg::Text(text.into()), Arg::Op(op)],
+        )
     }
 
     fn disjunction(&mut self, x: ExprId) -> XId {
-        let pos = self.tree.pos(x);
-        let mut items = Vec::new();
-        let mut has_defaults = false;
-        let mut todo = vec![(x, false)];
-        while let Some((x, mark)) = todo.pop() {
-            match self.tree.expr(x) {
-                tree::Expr::Binary(Op::Or, a, b, _) => {
-                    todo.push((b, mark));
-                    todo.push((a, mark));
-                }
-                tree::Expr::Unary(Op::Multiply, y) => {
-                    has_defaults = true;
-                    todo.push((y, true));
-                }
-                _ => items.push((self.expr(x), mark)),
-            }
-        }
-        let p = &mut self.e.program;
+        let written = self.tree.alternatives(x);
+        let lowered = Vec::from_iter(written.into_iter().map(|it| {
+            let value = self.tree.without_marks(it);
+            (self.expr(value), value != it)
+        }));
+
+        let has_defaults = lowered.iter().any(|(_, is_marked)| *is_marked);
+        let table = &mut self.e.program.disjuncts;
         let run = Run {
-            start: p.disjuncts.len() as u32,
-            len: items.len() as u32,
+            start: table.len() as u32,
+            len: lowered.len() as u32,
         };
-        p.disjuncts.extend(items);
-        self.add(Expr::Disjunction(run, has_defaults), pos, x)
+        table.extend(lowered);
+        self.add(Expr::Disjunction(run, has_defaults), self.tree.pos(x), x)
     }
 
-    fn optional(&mut self, x: ExprId, y: ExprId) -> XId {
-        let pos = self.tree.pos(x);
-        if !self.tree.experiments.try_ {
-            let text = "optional marker (?) requires the try experiment (language version v0.16.0 or later)";
-            self.fail(pos, text, vec![]);
-        } else if self.in_try == 0 {
-            self.fail(
-                pos,
-                "optional marker (?) is only valid within a try clause",
-                vec![],
-            );
-        }
-        let y = self.expr(y);
-        match &mut self.e.program.exprs[y.i()] {
+    /// Lowers `reference?`.
+    fn optional(&mut self, x: ExprId, reference: ExprId) -> XId {
+        let lowered = self.expr(reference);
+        let problem = match &mut self.e.program.exprs[lowered.i()] {
+            _ if !self.tree.experiments.try_ => {
+                "optional marker (?) requires the try experiment (language version v0.16.0 or later)"
+            }
+            _ if !self.resolution.caught.contains(&x) => {
+                "optional marker (?) is only valid within a try clause"
+            }
             Expr::Field { optional, .. }
             | Expr::Selector { optional, .. }
             | Expr::Index { optional, .. } => {
                 *optional = true;
-                y
+                return lowered;
             }
-            Expr::Val(Val {
-                data: Data::Err(_), ..
-            }) => y,
-            _ => self.fail(
-                pos,
-                "optional marker (?) can only be used on references",
-                vec![],
-            ),
-        }
+            Expr::Val(value) if value.err().is_some() => return lowered,
+            _ => "optional marker (?) can only be used on references",
+        };
+        self.fail(self.tree.pos(x), problem, vec![])
     }
 }

@@ -151,7 +151,7 @@ impl Lowerer<'_> {
     pub(super) fn let_label(&mut self, id: DeclId, name: Name) -> Label {
         *self.let_labels.entry(id).or_insert_with(|| {
             self.e.let_count += 1;
-            label::with_suffix(
+            label::private(
                 &mut self.e.names,
                 LabelKind::Let,
                 name,

@@ -121,17 +121,16 @@ impl Label {
 pub(crate) fn identifier(names: &mut Names, name: Name, package: &str) -> Label {
     match names.get(name).as_bytes() {
         b"_" => Label::NONE,
-        [b'_', b'#', ..] => with_suffix(names, LabelKind::HiddenDefinition, name, package),
-        [b'_', ..] => with_suffix(names, LabelKind::Hidden, name, package),
+        [b'_', b'#', ..] => private(names, LabelKind::HiddenDefinition, name, package),
+        [b'_', ..] => private(names, LabelKind::Hidden, name, package),
         [b'#', ..] => Label::new(LabelKind::Definition, name.0),
         _ => Label::string(name),
     }
 }
 
-/// Returns a label that differs from all with another [`suffix`].
-pub(crate) fn with_suffix(names: &mut Names, kind: LabelKind, name: Name, suffix: &str) -> Label {
-    let text = [names.get(name), suffix].join("\0");
-    Label::new(kind, names.intern(&text).0)
+/// Returns a label that differs from those of all other owners.
+pub(crate) fn private(names: &mut Names, kind: LabelKind, name: Name, owner: &str) -> Label {
+    Label::new(kind, names.private(name, owner).0)
 }
 
 /// Returns the name of a label, unquoted and without its package. For a list element it is the
@@ -140,23 +139,14 @@ pub fn text(names: &Names, label: Label) -> String {
     match label.kind() {
         LabelKind::None => "_".into(),
         LabelKind::Int => label.index().to_string(),
-        LabelKind::String | LabelKind::Definition => names.get(label.name()).into(),
-        _ => {
-            let full = names.get(label.name());
-            full.split('\0').next().unwrap_or_default().into()
-        }
+        _ => names.get(label.name()).into(),
     }
 }
 
-/// Returns the part after the name: the package ID of a hidden label, or the number of a `let`.
+/// Returns the owner of a label: the package ID of a hidden one, or the number of a `let`.
 pub fn suffix(names: &Names, label: Label) -> &str {
-    match label.kind() {
-        LabelKind::Hidden | LabelKind::HiddenDefinition | LabelKind::Let => names
-            .get(label.name())
-            .split_once('\0')
-            .map_or("", |(_, s)| s),
-        _ => "",
-    }
+    let owner = names.owner(label.name()).filter(|_| !label.is_int());
+    owner.unwrap_or_default()
 }
 
 /// Returns a label that prints without quotes, for the paths of errors found during lowering.

@@ -28,6 +28,7 @@ ids! {
 
 /// A frame of an environment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[deprecated = "no function takes or returns it"]
 pub struct Env {
     /// The next outer frame.
     pub up: EnvId,

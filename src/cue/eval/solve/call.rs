@@ -138,20 +138,30 @@ impl Evaluator {
             Err(error) if self.is_missing(error) => Val::error(error),
             value => value?,
         };
+        if let Some(id) = self.function_in(value) {
+            return Ok(id);
+        }
+
+        // A `_` may still become a function, and a validator with arguments never does.
         let kind = self.kind(value);
+        let (code, template) =
+            if kind.meets(Kind::FUNC) && !matches!(value.data, Data::Validator(_)) {
+                (
+                    Code::Incomplete,
+                    "cannot call non-concrete value {} (type {})",
+                )
+            } else {
+                (Code::Eval, "cannot call non-function {} (type {})")
+            };
+        Err(self.errf_at(code, self.reg.src, template, args![x, kind]))
+    }
+
+    /// A field such as `check: time.Time` holds a validator, which can still be called.
+    fn function_in(&self, value: Val) -> Option<FuncId> {
         match value.data {
-            Data::Func(id) => Ok(id),
-            Data::Validator(id) if !self.values[id].call.is_some() => Ok(self.values[id].func),
-            Data::Validator(_) => {
-                Err(self.errf("cannot call previously called validator {}", args![x]))
-            }
-            _ if kind.meets(Kind::FUNC) => Err(self.errf_at(
-                Code::Incomplete,
-                self.reg.src,
-                "cannot call non-concrete value {} (type {})",
-                args![x, kind],
-            )),
-            _ => Err(self.errf("cannot call non-function {} (type {})", args![x, kind])),
+            Data::Func(id) => Some(id),
+            Data::Validator(id) if !self.values[id].call.is_some() => Some(self.values[id].func),
+            _ => None,
         }
     }
 
@@ -290,7 +300,8 @@ impl Evaluator {
         let Some(v) = value.vertex() else {
             return Ok(value);
         };
-        match unknown::reads(func, index) {
+        let reads = unknown::reads(func, index);
+        match reads {
             Reads::Shape(_) if func.package.is_empty() => self.read_labels(v)?,
             Reads::Shape(depth) => self.read_lists(v, depth)?,
             _ => match self.read_whole(v) {
@@ -304,7 +315,7 @@ impl Evaluator {
         }
 
         // Only the field that is named knows that its value is printed as a copy.
-        if func.name == "Marshal" && self.program.is_reference(x) {
+        if matches!(reads, Reads::AsPrinted) && self.program.is_reference(x) {
             let named = self.resolve(x, env)?;
             if self.vertices[named].prints_as_copy {
                 return Ok(Val::of(named));

@@ -226,11 +226,10 @@ impl Evaluator {
         else {
             return Ok(());
         };
-        let value = self.concrete_key(key, conjunct.env)?;
-        let label = self.label_of(value, key)?;
-        if label.is_int() {
-            return Err(self.errf("integer fields not supported", args![]));
-        }
+        let label = match self.evaluate(key, conjunct.env) {
+            Ok(name) if self.str(name).is_some() => self.label_of(name, key)?,
+            other => return Err(self.unfit_label(other.unwrap_or_else(Val::error), key)),
+        };
 
         let env = if named {
             self.with_label(conjunct.env, label)
@@ -244,30 +243,31 @@ impl Evaluator {
         Ok(())
     }
 
-    fn concrete_key(&mut self, key: XId, env: EnvId) -> Result<Val, ErrId> {
-        let value = match self.evaluate(key, env) {
-            // As in `cue`, this is no mistake in a struct that nobody exports.
-            Ok(value) if value.vertex().is_some() => {
-                let template = "key value of dynamic field must be a string, found {}";
-                return Err(self.errf_at(
-                    Code::Incomplete,
-                    self.reg.src,
-                    template,
-                    args![self.kind(value)],
-                ));
-            }
-            Ok(value) if self.view().is_concrete(value) => return Ok(value),
-            Err(error)
-                if self.errors.code(error) == Code::Incomplete && !self.is_unknown(error) =>
+    /// Returns the error for a computed label that is no string.
+    fn unfit_label(&mut self, value: Val, key: XId) -> ErrId {
+        let (template, found) = match value.data {
+            Data::Err(error)
+                if self.errors.code(error) != Code::Incomplete || self.is_unknown(error) =>
             {
-                Val::error(error)
+                return error;
             }
-            other => other?,
+            _ if value.is_atom() => {
+                let error = self.label_of(value, key).err();
+                return error.unwrap_or_else(|| self.errf("integer fields not supported", args![]));
+            }
+            // As in `cue`, this is no mistake in a struct that nobody exports.
+            Data::Vertex(_) => (
+                "key value of dynamic field must be a string, found {}",
+                args![self.kind(value)],
+            ),
+            _ => (
+                "key value of dynamic field must be concrete, found {}",
+                args![value],
+            ),
         };
 
-        let template = "key value of dynamic field must be concrete, found {}";
-        let error = self.errf_at(Code::Incomplete, self.reg.src, template, args![value]);
-        Err(self.combine(value.err().unwrap_or_default(), error))
+        let error = self.errf_at(Code::Incomplete, self.reg.src, template, found);
+        self.combine(value.err().unwrap_or_default(), error)
     }
 
     /// Returns a frame like `env`, in which the alias of a label has a value.

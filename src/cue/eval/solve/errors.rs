@@ -61,7 +61,7 @@ impl Evaluator {
         let mut more = Vec::new();
         for arg in &args {
             if let Arg::Val(value) = arg {
-                self.view().positions_of(*value, &mut more);
+                more.extend(self.view().positions_of(*value));
             }
         }
         self.freeze_args(&mut args);
@@ -119,12 +119,14 @@ impl Evaluator {
     }
 
     /// Records a new error of the running expression.
+    #[deprecated = "return the error with `Call::fail`"]
     pub fn add_errf(&mut self, code: Code, pos: Pos, template: &'static str, args: Vec<Arg>) {
         let error = self.errf_at(code, pos, template, args);
         self.reg.errs = self.combine(self.reg.errs, error);
     }
 
     /// Returns true if the running expression has an error.
+    #[deprecated = "only `add_errf` makes this true"]
     pub fn has_err(&self) -> bool {
         self.reg.errs.is_some()
     }

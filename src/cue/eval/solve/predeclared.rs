@@ -1,12 +1,14 @@
 //! The types, ranges and functions that need no import.
 
+use std::sync::LazyLock;
+
 use crate::eval::Evaluator;
 use crate::eval::library::{Call, Func, Param, R};
 use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::{Mark, PlaceId, Turn};
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::{Expr, Op};
-use crate::eval::model::value::{Bound, Data, Disjunction, FuncId, Val};
+use crate::eval::model::value::{Data, Disjunction, FuncId, Val};
 use crate::eval::model::vertex::{Conjunct, VId};
 use crate::eval::model::work::Alternatives;
 use crate::number::Number;
@@ -148,6 +150,23 @@ impl Form {
     }
 }
 
+/// A part of a range such as `int & >=0 & <=255`.
+enum RangeTerm {
+    Integer,
+    Limit(Op, Number),
+}
+
+static RANGE_TERMS: LazyLock<[(&str, Vec<RangeTerm>); RANGES.len()]> = LazyLock::new(|| {
+    RANGES.map(|(name, least, greatest)| {
+        let terms = [
+            (!name.starts_with("float")).then_some(RangeTerm::Integer),
+            number(least).map(|it| RangeTerm::Limit(Op::GreaterEqual, it)),
+            number(greatest).map(|it| RangeTerm::Limit(Op::LessEqual, it)),
+        ];
+        (name, terms.into_iter().flatten().collect())
+    })
+});
+
 fn number(text: &str) -> Option<Number> {
     match text.strip_prefix('-') {
         Some(digits) => Some(number(digits)?.neg()),
@@ -176,55 +195,37 @@ impl Evaluator {
             );
         }
 
-        let (_, least, greatest) = RANGES.iter().find(|range| range.0 == name)?;
-        let mut parts = Vec::new();
-        if !name.starts_with("float") {
-            parts.push(Val::bare(Data::Kind(Kind::INT)));
-        }
-        for (op, limit) in [(Op::GreaterEqual, least), (Op::LessEqual, greatest)] {
-            if let Some(limit) = number(limit) {
-                let limit = self.new_number(limit, Pos::NONE);
-                parts.push(self.values.new_bound(op, limit, Pos::NONE));
+        let (_, terms) = RANGE_TERMS.iter().find(|range| range.0 == name)?;
+        let parts = Vec::from_iter(terms.iter().map(|term| match term {
+            RangeTerm::Integer => Val::bare(Data::Kind(Kind::INT)),
+            RangeTerm::Limit(op, limit) => {
+                let limit = self.new_number(limit.clone(), Pos::NONE);
+                self.values.new_bound(*op, limit, Pos::NONE)
             }
-        }
+        }));
         Some(self.values.new_conj(parts, Pos::NONE))
     }
 
     /// Returns the name of the predeclared range that a conjunction is, if it is one.
     pub fn range_name(&self, parts: &[Val]) -> Option<&'static str> {
-        let mut is_int = false;
-        let mut ends = [None, None];
-        for part in parts {
-            match (part.data, self.as_bound(*part)) {
-                (Data::Kind(Kind::INT), _) => is_int = true,
-                (
-                    _,
-                    Some(Bound {
-                        op: Op::GreaterEqual,
-                        value,
-                    }),
-                ) if ends[0].is_none() => ends[0] = Some(self.number(value)?),
-                (
-                    _,
-                    Some(Bound {
-                        op: Op::LessEqual,
-                        value,
-                    }),
-                ) if ends[1].is_none() => ends[1] = Some(self.number(value)?),
-                _ => return None,
+        let is_present = |term| parts.iter().any(|part| self.is_range_term(*part, term));
+        let (name, _) = RANGE_TERMS
+            .iter()
+            .find(|(_, terms)| terms.len() == parts.len() && terms.iter().all(is_present))?;
+
+        // A number that happens to have the range of a character is not meant as one.
+        (*name != "rune").then_some(name)
+    }
+
+    fn is_range_term(&self, part: Val, term: &RangeTerm) -> bool {
+        match term {
+            RangeTerm::Integer => part.data == Data::Kind(Kind::INT),
+            RangeTerm::Limit(op, limit) => {
+                let bound = self.as_bound(part).filter(|it| it.op == *op);
+                let number = bound.and_then(|it| self.number(it.value));
+                number.is_some_and(|it| it.value.order(&limit.value).is_eq())
             }
         }
-
-        let is_end = |end: &Option<Number>, text: &str| match (end, number(text)) {
-            (Some(end), Some(limit)) => end.value.order(&limit.value).is_eq(),
-            (end, limit) => end.is_none() && limit.is_none(),
-        };
-        let mut ranges = RANGES
-            .iter()
-            .filter(|(name, ..)| *name != "rune" && name.starts_with("float") != is_int);
-        ranges
-            .find(|(_, least, greatest)| is_end(&ends[0], least) && is_end(&ends[1], greatest))
-            .map(|range| range.0)
     }
 
     pub(super) fn take_form(

@@ -58,38 +58,44 @@ impl Evaluator {
     }
 
     pub(super) fn run_validator(&mut self, id: ValidatorId, value: Val) -> Result<(), ErrId> {
-        const REFUSED: &str = "invalid value {} (does not satisfy {})";
         let Validator {
             func,
             call,
-            mut args,
-        } = self.values[id].clone();
-        let shows_arguments = !args.is_empty() && !self.func(func).non_concrete;
-        let mut shown = args![&*call::qualified(self.func(func))];
-        for (index, arg) in args.iter().enumerate() {
-            self.check_argument(func, index + 1, call, *arg)?;
-            if shows_arguments {
-                shown.extend(args![if index == 0 { "(" } else { ", " }, *arg]);
-            }
+            ref args,
+        } = self.values[id];
+        let args = [&[value], &args[..]].concat();
+        for (index, arg) in args.iter().enumerate().skip(1) {
+            self.check_argument(func, index, call, *arg)?;
         }
-        shown.extend(args![if shows_arguments { ")" } else { "" }]);
-        let shown = Arg::Parts(shown.into());
-        let positions = args.iter().map(|arg| self.view().pos_of(*arg)).collect();
-        args.insert(0, value);
 
         self.at_pos(self.program.pos(call), |ev| {
-            let error = match ev.invoke_validator(func, call, args) {
-                Ok(result) if result.data != Data::Bool(false) => return Ok(()),
-                Ok(_) => ev.errf(REFUSED, args![value, shown]),
-                Err(unknown) if ev.is_unknown(unknown) => return Err(unknown),
-                Err(cause) if ev.func(func).name == "matchN" => {
-                    ev.wrap_first(cause, REFUSED, args![value, shown])
-                }
-                Err(cause) => ev.wrap(cause, REFUSED, args![value, shown]),
-            };
-            ev.point_at(error, positions);
-            Err(error)
+            match ev.invoke_validator(func, call, args) {
+                Ok(result) if result.data != Data::Bool(false) => Ok(()),
+                Err(unknown) if ev.is_unknown(unknown) => Err(unknown),
+                refused => Err(ev.refusal(id, value, refused.err())),
+            }
         })
+    }
+
+    fn refusal(&mut self, id: ValidatorId, value: Val, cause: Option<ErrId>) -> ErrId {
+        const REFUSED: &str = "invalid value {} (does not satisfy {})";
+        let Validator { func, args, .. } = &self.values[id];
+        let func = self.func(*func);
+        let positions = args.iter().map(|arg| self.view().pos_of(*arg)).collect();
+
+        // A schema could fill pages, so a validator that takes one is only named.
+        let shown = if func.non_concrete || args.is_empty() {
+            args![value, &*call::qualified(func)]
+        } else {
+            args![value, Val::bare(Data::Validator(id))]
+        };
+        let error = match cause {
+            None => self.errf(REFUSED, shown),
+            Some(cause) if func.name == "matchN" => self.wrap_first(cause, REFUSED, shown),
+            Some(cause) => self.wrap(cause, REFUSED, shown),
+        };
+        self.point_at(error, positions);
+        error
     }
 
     /// Runs a validator on its first argument. If the same call is checking the same data further

@@ -109,26 +109,6 @@ impl Evaluator {
         &self.values[d]
     }
 
-    /// Returns a disjunction without the alternatives that are no defaults, if it has defaults.
-    pub(crate) fn defaults_alone(&mut self, value: Val) -> Val {
-        let Data::Disj(d) = value.data else {
-            return value;
-        };
-        let values = self.values[d].values[..self.values[d].defaults].to_vec();
-        match values[..] {
-            [] => value,
-            [only] => only,
-            _ => self.values.new_disj(
-                Disjunction {
-                    values,
-                    defaults: 0,
-                    has_defaults: false,
-                },
-                value.pos,
-            ),
-        }
-    }
-
     /// Returns a validator.
     pub fn validator(&self, v: ValidatorId) -> &Validator {
         &self.values[v]
@@ -146,7 +126,11 @@ impl Evaluator {
             Data::Str(_) => Kind::STRING,
             Data::Bytes(_) => Kind::BYTES,
             Data::Kind(k) => k,
-            Data::Bound(b) => self.view().bound_kind(self.values[b]),
+            Data::Bound(b) => match (self.values[b].op, self.values[b].value.data) {
+                (Op::NotEqual, Data::Null) => Kind::TOP.without(Kind::NULL),
+                (_, Data::Int(_) | Data::Num(_)) => Kind::NUMBER,
+                (_, limit) => self.kind(Val::bare(limit)),
+            },
             Data::Conj(c) => self.values[c]
                 .iter()
                 .fold(Kind::TOP, |k, v| k & self.kind(*v)),
@@ -202,15 +186,6 @@ impl Evaluator {
 }
 
 impl View<'_> {
-    pub(crate) fn bound_kind(&self, b: Bound) -> Kind {
-        let k = self.ev.kind(b.value);
-        match k {
-            Kind::INT | Kind::FLOAT | Kind::NUMBER => Kind::NUMBER,
-            Kind::NULL if b.op == Op::NotEqual => Kind::TOP.without(Kind::NULL),
-            _ => k,
-        }
-    }
-
     pub(crate) fn vertex_kind(&self, v: VId) -> Kind {
         let vertex = &self.ev.vertices[self.ev.deref(v)];
         match vertex.base.data {
@@ -220,45 +195,27 @@ impl View<'_> {
         }
     }
 
-    /// Returns the value inside a vertex, or any other value as it is.
+    /// Like [`Evaluator::value`], for a value that may be a reference.
     pub(crate) fn unwrap(&self, v: Val) -> Val {
         v.vertex().map_or(v, |x| self.ev.value(self.ev.deref(x)))
     }
 
-    /// Adds to `out` all positions that a value comes from. Returns the number of looks.
-    pub(crate) fn positions_of(&self, v: Val, out: &mut Vec<Pos>) -> usize {
-        let most = out.len() + MAX_POSITIONS;
-        let mut looked = 0;
-        let mut item = Item::Val(v);
-        // The vertices whose conjuncts are being visited, each with the next index.
-        let mut inside: Vec<(VId, usize)> = Vec::new();
-        while out.len() < most {
-            looked += 1;
-            match item {
-                Item::Val(v) => {
-                    let pos = self.pos_of(v);
-                    if pos.is_valid() {
-                        out.push(pos);
-                    }
-                    if let Data::Vertex(x) = v.data {
-                        inside.push((x, 0));
-                    }
-                }
-                Item::Expr(x) => out.push(self.ev.program.pos(x)),
-                Item::Decl(d) => out.push(self.ev.program.pos(self.ev.program.decl_value(d))),
+    /// Returns the position of a value, and those of the conjuncts that it was made from.
+    pub(crate) fn positions_of(&self, value: Val) -> impl Iterator<Item = Pos> {
+        let conjuncts = |value: Val| value.vertex().map(|v| self.ev.vertices[v].conjuncts.iter());
+
+        let mut open = Vec::from_iter(conjuncts(value));
+        let below = std::iter::from_fn(move || {
+            while open.pop_if(|it| it.len() == 0).is_some() {}
+            let conjunct = open.last_mut()?.next()?;
+            if let Item::Val(inner) = conjunct.item {
+                open.extend(conjuncts(inner));
             }
-            item = loop {
-                let Some((x, at)) = inside.last_mut() else {
-                    return looked;
-                };
-                *at += 1;
-                match self.ev.vertices[*x].conjuncts.get(*at - 1) {
-                    Some(c) => break c.item,
-                    None => inside.pop(),
-                };
-            };
-        }
-        looked
+            Some(self.conjunct_pos(conjunct))
+        });
+
+        let all = std::iter::once(self.pos_of(value)).chain(below);
+        all.take(MAX_POSITIONS).filter(|pos| pos.is_valid())
     }
 
     /// Returns the default of a value if it has exactly one, and otherwise the value itself.

@@ -12,6 +12,20 @@ use crate::eval::model::vertex::VId;
 use crate::eval::solve::steps::Question;
 use crate::syntax::source::Pos;
 
+/// How much the error of an alternative tells the user. Only the most telling ones are shown.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    /// The alternative does not fit, so it was probably not meant.
+    Conflict,
+    /// The alternative fits so far, and lacks something.
+    Incomplete,
+    /// The author wrote `error("…")` for just this case.
+    Written,
+}
+
+/// So few errors are all worth reading.
+const FEW_ERRORS: usize = 2;
+
 impl Evaluator {
     pub(super) fn without_survivor(&mut self, v: VId, search: &mut Search) -> Val {
         let incomplete: Vec<Dropped> = search
@@ -87,46 +101,36 @@ impl Evaluator {
     }
 
     fn empty_disjunction(&mut self, v: VId, errors: &[ErrId]) -> ErrId {
-        let codes: Vec<Code> = errors
-            .iter()
-            .map(|error| self.errors.code(*error))
-            .collect();
-        let mildest = codes.iter().copied().max().unwrap_or(Code::Eval);
-        let has_user_error = codes.contains(&Code::User);
-
-        let is_hidden = |code: Code| {
-            has_user_error && code != Code::User
-                || mildest.is_incomplete() && !code.is_incomplete() && errors.len() > 2
+        let relevance = |error: &ErrId| match self.errors.code(*error) {
+            Code::User => Relevance::Written,
+            code if code.is_incomplete() && errors.len() > FEW_ERRORS => Relevance::Incomplete,
+            _ => Relevance::Conflict,
         };
-        let (hidden, shown): (Vec<ErrId>, Vec<ErrId>) = errors
-            .iter()
-            .partition(|error| is_hidden(self.errors.code(**error)));
+        let best = errors.iter().map(relevance).max();
+        let (shown, hidden): (Vec<ErrId>, Vec<ErrId>) =
+            errors.iter().partition(|it| Some(relevance(it)) == best);
+
         let mut messages = self.distinct_messages(&shown);
         self.spend(v, messages.len() as u64);
-
-        if has_user_error {
-            for message in &mut messages {
-                *message = self.with_positions_of(*message, &hidden);
-            }
+        if best == Some(Relevance::Written) {
+            self.point_at_value(&mut messages, &hidden);
         }
 
-        match messages.len() {
-            0 => messages.push(self.message_at(Pos::NONE, "empty disjunction", args![])),
-            1 => {}
-            count => {
-                let summary =
-                    self.message_at(Pos::NONE, "{} errors in empty disjunction:", args![count]);
-                messages.insert(0, summary);
-            }
-        }
-
-        let code = if has_user_error && !mildest.is_incomplete() {
-            Code::User
-        } else {
-            mildest
+        let heading = match messages.len() {
+            0 => Some("empty disjunction"),
+            1 => None,
+            _ => Some("{} errors in empty disjunction:"),
         };
-        self.errors
-            .add(Bottom::new(code, messages, v), WaitId::NONE)
+        let heading = heading.map(|it| self.message_at(Pos::NONE, it, args![messages.len()]));
+        messages.splice(..0, heading);
+
+        // While any alternative may still fit, shown or not, the failure is not final.
+        let open = hidden.iter().filter(|it| self.errors.incomplete(**it));
+        let code = open.chain(&shown).map(|it| self.errors.code(*it)).max();
+        self.errors.add(
+            Bottom::new(code.unwrap_or(Code::Eval), messages, v),
+            WaitId::NONE,
+        )
     }
 
     /// Returns the messages of some errors, without those that would print the same.
@@ -155,15 +159,18 @@ impl Evaluator {
     }
 
     /// The text of an `error` call replaces the other errors, but only those know the wrong value.
-    fn with_positions_of(&mut self, message: MsgId, others: &[ErrId]) -> MsgId {
-        let mut message = self.errors[message].clone();
-        if let Some(first) = others
-            .first()
-            .and_then(|error| self.errors[*error].messages.first())
-        {
-            message.more.extend(&self.errors[*first].more);
-            message.more.push(self.errors[*first].pos);
+    fn point_at_value(&mut self, messages: &mut [MsgId], hidden: &[ErrId]) {
+        let mut conflicts = hidden.iter().flat_map(|it| &self.errors[*it].messages);
+        let Some(conflict) = conflicts.next().map(|it| &self.errors[*it]) else {
+            return;
+        };
+        let positions = [&conflict.more[..], &[conflict.pos]].concat();
+
+        // Other values may fail by the same call, so its message is copied.
+        for id in messages {
+            let mut copy = self.errors[*id].clone();
+            copy.more.extend(&positions);
+            *id = self.errors.add_message(copy);
         }
-        self.errors.add_message(message)
     }
 }

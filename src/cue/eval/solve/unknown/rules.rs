@@ -22,6 +22,8 @@ pub(crate) enum Reads {
     ShapeToDepth,
     /// All of it.
     Everything,
+    /// All of it, with its fields in the order in which they are printed.
+    AsPrinted,
 }
 
 pub(crate) fn reads(f: &Func, index: usize) -> Reads {
@@ -33,6 +35,7 @@ pub(crate) fn reads(f: &Func, index: usize) -> Reads {
         | ("list", "MinItems" | "MaxItems") => Reads::Shape(0),
         ("list", "Concat") => Reads::Shape(1),
         ("list", "FlattenN") => Reads::ShapeToDepth,
+        ("encoding/json" | "encoding/yaml" | "encoding/toml", "Marshal") => Reads::AsPrinted,
         _ => Reads::Everything,
     }
 }
