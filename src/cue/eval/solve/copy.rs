@@ -52,7 +52,8 @@ impl Evaluator {
             conjunct.info.trail = self.trail_of_call(v, conjunct, key);
             repeats = false;
         }
-        if repeats && !self.may_repeat(v, conjunct, key) {
+        if repeats && !self.may_repeat(v, conjunct, key) && !self.is_smaller_call(v, conjunct, key)
+        {
             self.reads.order_matters = true;
             self.note_repeat(v, conjunct, key);
             return Ok(());

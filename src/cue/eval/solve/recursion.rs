@@ -9,8 +9,10 @@ use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::Turn;
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::Code;
-use crate::eval::model::program::Expr;
-use crate::eval::model::vertex::{Conjunct, Literal, RefId, RefNode, Role, VId};
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{Decl, Expr, XId};
+use crate::eval::model::value::Data;
+use crate::eval::model::vertex::{Conjunct, EnvId, Literal, RefId, RefNode, Role, VId};
 use crate::eval::model::work::Job;
 use crate::syntax::source::Pos;
 
@@ -42,6 +44,70 @@ impl Evaluator {
         let mut ends =
             turns.filter(|turn| !matches!(turn, Turn::Field | Turn::Computed | Turn::OwnRead));
         matches!(ends.next(), None | Some(Turn::Round(_)))
+    }
+
+    /// Returns true if a disjunction calls itself with an argument that is smaller than ever before.
+    ///
+    /// No clause ends `#F: {of: string, …} | {of: [_], … #F & {of: inner} …}`, and an alternative
+    /// that does not fit makes its call too. So such a call is followed only where it has to end.
+    pub(super) fn is_smaller_call(&mut self, v: VId, reference: Conjunct, function: Key) -> bool {
+        if !self.vertices[v].owner.is_some() || reference.info.within > 0 || self.has_path(v) {
+            return false;
+        }
+
+        let visits = self
+            .frames
+            .trail(reference.info.trail)
+            .filter(|it| it.target == function);
+        let earlier =
+            Vec::from_iter(visits.flat_map(|it| self.written_arguments(it.copy, function)));
+
+        self.written_arguments(v, function)
+            .into_iter()
+            .any(|(label, x, env)| {
+                let mut rivals = earlier.iter().filter(|it| it.0 == label).peekable();
+                let size = rivals.peek().and_then(|_| self.size_of_data(x, env));
+                size.is_some() && rivals.all(|(_, x, env)| size < self.size_of_data(*x, *env))
+            })
+    }
+
+    /// Returns the fields that are written beside a function.
+    fn written_arguments(&self, call: VId, function: Key) -> Vec<(Label, XId, EnvId)> {
+        let mut arguments = Vec::new();
+        for literal in self.vertices[call].literals() {
+            let mut trail = self.frames.trail(literal.info.trail);
+            if let Expr::Struct(written) = self.program.expr(literal.x)
+                && !trail.any(|it| it.target == function && it.copy == call)
+            {
+                for d in self.program.struct_decls(written) {
+                    if let Decl::Field { label, value, .. } = self.program.decl(*d) {
+                        arguments.push((label, value, literal.env));
+                    }
+                }
+            }
+        }
+        arguments
+    }
+
+    /// Counts values, with more for a longer string and for a larger positive integer.
+    fn size_of_data(&mut self, x: XId, env: EnvId) -> Option<u64> {
+        let mut left = vec![self.operand(x, env)];
+        let mut size = 0;
+        while let Some(v) = left.pop() {
+            self.spend(v, 1);
+            let value = self.read(v).ok().filter(|_| !self.is_over())?;
+            size += 1 + match value.data {
+                Data::Vertex(inner) => {
+                    self.read_whole(inner).ok()?;
+                    left.extend(self.data_fields(inner));
+                    0
+                }
+                Data::Int(number) => u64::try_from(number).unwrap_or(0),
+                _ if value.is_atom() => self.text_of(value).map_or(0, |it| it.len() as u64),
+                _ => return None,
+            };
+        }
+        Some(size)
     }
 
     /// Returns the trail on which a call goes on, as if it were the first of its function.
