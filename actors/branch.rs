@@ -6,25 +6,25 @@
 //!
 //! Read next: `planner/plan_run/branch.rs` selects the nodes of that plan.
 
+mod commit_config;
 mod files;
-mod text;
-mod written;
+mod writes;
 
+pub use commit_config::CommitConfig;
 pub use files::ChangedFiles;
-pub use text::CommitConfig;
-pub use written::BranchWrites;
+pub use writes::BranchWrites;
 
 use crate::codes;
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
 use crate::trunk::job_order_error;
+use commit_config::NodeSummary;
 use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Record, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use text::NodeSummary;
 
 /// The maximum number of nodes that a message names.
 const MAX_NAMED: usize = 10;

@@ -38,8 +38,8 @@ pub(crate) fn about(
 
 /// Returns the errors of an unusable provider. They are the same for all its nodes, so that they
 /// are shown once.
-pub(crate) fn not_ready(key: &str, problem: PluginError, spelling: &Spelling) -> RunError {
-    let errors = problem
+pub(crate) fn not_ready(key: &str, plugin_error: PluginError, spelling: &Spelling) -> RunError {
+    let errors = plugin_error
         .diagnostics()
         .into_iter()
         .filter(|it| it.severity == Severity::Error);

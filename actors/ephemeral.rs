@@ -133,7 +133,7 @@ impl Ephemerals {
         let describe = |(index, deferred): (&usize, &bool)| {
             let ephemeral = &self.graph.ephemerals.list[*index];
             let (EphemeralKind::Ephemeral(resource_type, _)
-            | EphemeralKind::Call(resource_type, ..)) = &ephemeral.what
+            | EphemeralKind::Call(resource_type, ..)) = &ephemeral.kind
             else {
                 return None;
             };
@@ -207,7 +207,7 @@ impl Ephemerals {
                 "{address}: not checked, because the run was stopped"
             )));
         }
-        let result = match &ephemeral.what {
+        let result = match &ephemeral.kind {
             EphemeralKind::Variable => Ok(Data::Unknown),
             EphemeralKind::Ephemeral(resource_type, _) => {
                 self.open(ephemeral.address(), resource_type, request).await
@@ -224,14 +224,14 @@ impl Ephemerals {
         };
         match result {
             Ok(value) => Ok(value),
-            Err(problem) => Err(self.annotate(ephemeral, problem).await),
+            Err(plugin_error) => Err(self.annotate(ephemeral, plugin_error).await),
         }
     }
 
     /// Adds the address and the source position of an ephemeral value to a provider's errors.
-    async fn annotate(&self, ephemeral: &EphemeralValue, problem: PluginError) -> RunError {
+    async fn annotate(&self, ephemeral: &EphemeralValue, plugin_error: PluginError) -> RunError {
         let address = ephemeral.address();
-        let named = problem.diagnostics().into_iter();
+        let named = plugin_error.diagnostics().into_iter();
         let diagnostics = named.map(|diagnostic| {
             // An error about an attribute gets the position of that attribute.
             let position = ephemeral.decl.position.as_ref();
@@ -257,8 +257,8 @@ impl Ephemerals {
         };
         let (source, type_name) = (&resource_type.source, resource_type.type_name.as_str());
         let plugin = self.providers.of_instance(now, source).acquire().await;
-        let plugin = plugin.map_err(|problem| {
-            let error = not_ready(&now.key, problem, &self.graph.spelling);
+        let plugin = plugin.map_err(|plugin_error| {
+            let error = not_ready(&now.key, plugin_error, &self.graph.spelling);
             PluginError::Refused(error.diagnostics)
         })?;
         let call = plugin.call(OpenEphemeral {

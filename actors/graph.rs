@@ -6,26 +6,25 @@
 //! A graph has no cycle and never changes. When a round of a plan finds more nodes, a new graph
 //! takes its place, and an index is valid only in the graph that it came from.
 //!
-//! Read next: `graph/open.rs` for the parts that are not decided yet, and `planner.rs`.
+//! Read next: `graph/undecided.rs` for the parts that are not decided yet, and `planner.rs`.
 
 mod applied;
 pub(crate) mod current;
 pub(crate) mod ephemerals;
-pub(crate) mod open;
 pub(crate) mod policy;
+mod schemas;
 pub(crate) mod skipped;
 mod successors;
-mod types;
+pub(crate) mod undecided;
 mod undeclared;
 
 pub use applied::applied_records;
+pub use schemas::PluginInfo;
+pub(crate) use schemas::{SchemaRegistry, TypedSchema};
 pub use skipped::{HistoryGap, SkippedEffects};
-pub use types::PluginInfo;
-pub(crate) use types::{SchemaRegistry, TypedSchema};
 
 use crate::run::RunError;
 use ephemerals::Ephemerals;
-use open::UndecidedContainers;
 use pravo_model::diagnostic::{few, with_version};
 use pravo_model::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_plan::decide::destroy::DestroyRefusal;
@@ -40,6 +39,7 @@ use pravo_spec::{
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use undecided::UndecidedContainers;
 
 /// All declared nodes and their edges. A node is identified by its index in the order of the
 /// specification.
@@ -63,7 +63,7 @@ pub(crate) struct ResourceGraph {
     pub(crate) rules: pravo_model::policy::Rules,
 
     /// The parts of the specification whose resources are known only after an apply.
-    pub(crate) open: UndecidedContainers,
+    pub(crate) undecided: UndecidedContainers,
     /// Warnings about valid CUE that is probably a mistake.
     pub(crate) warnings: Vec<String>,
     /// True if the values of nodes decided which nodes exist.
@@ -75,7 +75,7 @@ pub(crate) struct ResourceGraph {
     pub(crate) installed: BTreeMap<String, PluginInfo>,
     /// The installed sources with their versions, for messages.
     names: BTreeMap<String, String>,
-    pub(crate) types: SchemaRegistry,
+    pub(crate) schemas: SchemaRegistry,
 
     /// The refresh age of `$settings`.
     pub(crate) default_age: Arc<Age>,
@@ -110,14 +110,14 @@ impl ResourceGraph {
         records: &Records,
         skipped: Option<Arc<SkippedEffects>>,
     ) -> Result<Self, RunError> {
-        let types = SchemaRegistry::new(&installed);
+        let schemas = SchemaRegistry::new(&installed);
         let secrets = spec.open_secrets()?;
         let declared = spec.declarations();
         let conventions = declared.conventions;
         let spelling = Arc::new(spec.spelling());
         let default_age = Arc::new(age(&declared.settings.refresh));
 
-        let mut nodes = declared_nodes(declared, &installed, &types, &default_age, &spelling)?;
+        let mut nodes = declared_nodes(declared, &installed, &schemas, &default_age, &spelling)?;
         let ephemerals = Ephemerals::new(declared, &installed, &spelling)?;
 
         let edges = nodes
@@ -146,10 +146,10 @@ impl ResourceGraph {
             warnings.extend(unwatched_rotations(&nodes));
         }
 
-        let mut open = UndecidedContainers::new(spec, &graph, &outputs, records, &types);
+        let mut undecided = UndecidedContainers::new(spec, &graph, &outputs, records, &schemas);
 
         // A record that moves into an undecided loop has no node yet, and must not be destroyed.
-        open.keep_moving_in(moved_elsewhere);
+        undecided.keep_moving_in(moved_elsewhere);
 
         let declared = spec.declarations();
         Ok(Self {
@@ -170,10 +170,10 @@ impl ResourceGraph {
             renewed,
             instances,
             outputs,
-            open,
+            undecided,
             warnings,
             installed,
-            types,
+            schemas,
             default_age,
             secrets,
             ephemerals,
@@ -203,7 +203,7 @@ impl ResourceGraph {
     ) -> Result<Self, RunError> {
         let has_answers = spec.declarations().open.iter().any(OpenContainer::waits);
         if has_answers {
-            open::decide_by_records(spec, planned, records, &SchemaRegistry::new(&installed))?;
+            undecided::decide_by_records(spec, planned, records, &SchemaRegistry::new(&installed))?;
         }
 
         let graph = Self::new(spec, installed, records, skipped)?;
@@ -268,7 +268,7 @@ impl ResourceGraph {
         let indexes = planned.filter_map(|address| self.index(address));
         Some(
             indexes
-                .filter(|index| !is_behind[*index] && !self.open.holds(*index))
+                .filter(|index| !is_behind[*index] && !self.undecided.holds(*index))
                 .collect(),
         )
     }
@@ -280,7 +280,7 @@ impl ResourceGraph {
 
     /// Quotes a command that a message suggests, with the flags of this one.
     pub(crate) fn command(&self, arguments: &str) -> String {
-        self.spelling.commands.quote(arguments)
+        self.spelling.command_hints.quote(arguments)
     }
 
     /// Lists the first few of some addresses for a message.
@@ -356,7 +356,7 @@ impl ResourceGraph {
 
     /// Returns the current schema of a record's type.
     pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<TypedSchema>> {
-        self.types.get(
+        self.schemas.get(
             record.mode,
             &record.origin.provider,
             &record.origin.type_name,
@@ -365,7 +365,7 @@ impl ResourceGraph {
 
     /// Returns these nodes, and all that the declared data sources among them read.
     pub(crate) fn with_indirect<'a>(&'a self, nodes: &'a [Address]) -> BTreeSet<&'a Address> {
-        pravo_plan::uses::through_data_sources(nodes, |address| {
+        pravo_plan::usage::through_data_sources(nodes, |address| {
             let node = &self.nodes[self.index(address)?];
             (node.decl.mode == Mode::Data).then_some(&node.dependencies)
         })
@@ -454,7 +454,7 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
 fn declared_nodes(
     declared: &Declarations,
     installed: &BTreeMap<String, PluginInfo>,
-    types: &SchemaRegistry,
+    schemas: &SchemaRegistry,
     default_age: &Arc<Age>,
     spelling: &Spelling,
 ) -> Result<Vec<GraphNode>, RunError> {
@@ -468,7 +468,7 @@ fn declared_nodes(
     };
 
     for (index, decl) in declared.nodes.iter().enumerate() {
-        let typed = find_type(decl, installed, types, spelling)?;
+        let typed = find_type(decl, installed, schemas, spelling)?;
         let sees_local_changes =
             declared.conventions.sees_local_changes || decl.extras.sees_local_changes;
         let mut own_age = decl.extras.refresh.as_ref().map(age);
@@ -511,7 +511,7 @@ fn declared_nodes(
 fn find_type(
     decl: &NodeDecl,
     installed: &BTreeMap<String, PluginInfo>,
-    types: &SchemaRegistry,
+    schemas: &SchemaRegistry,
     spelling: &Spelling,
 ) -> Result<Arc<TypedSchema>, RunError> {
     let source = decl.resource_type.source.as_str();
@@ -520,7 +520,7 @@ fn find_type(
     let plugin = installed
         .get(source)
         .ok_or_else(|| not_installed(source, spelling))?;
-    if let Some(typed) = types.get(decl.mode, source, type_name) {
+    if let Some(typed) = schemas.get(decl.mode, source, type_name) {
         return Ok(Arc::clone(typed));
     }
 
@@ -610,7 +610,7 @@ fn names_with_versions(installed: &BTreeMap<String, PluginInfo>) -> BTreeMap<Str
 fn not_installed(source: &str, spelling: &Spelling) -> RunError {
     RunError::failed(format!(
         "the provider {source} is not installed; run {}",
-        spelling.commands.quote("init")
+        spelling.command_hints.quote("init")
     ))
 }
 

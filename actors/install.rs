@@ -108,7 +108,7 @@ impl Installer {
             }
         }
         let mut processes = Processes::new(indexes, self.launch.clone());
-        processes.commands = self.options.commands.clone();
+        processes.command_hints = self.options.command_hints.clone();
         Ok((all, processes))
     }
 

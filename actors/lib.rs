@@ -42,8 +42,8 @@ mod transaction;
 mod trunk;
 mod writes;
 
-pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
+pub use graph::undecided::imports::WaitingImports;
 pub use graph::{HistoryGap, PluginInfo, SkippedEffects, applied_records};
 pub use install::{FoundPlugins, FoundProvider, Functions, Installer, StoreSchema};
 pub use loaded::{LoadedState, LocksAndOutputs, StateParts};

@@ -227,11 +227,11 @@ impl Handler<ActorEnded> for Planner {
 
     fn handle(&mut self, ended: ActorEnded, _: &mut Self::Context) {
         if ended.panicked {
-            tracing::error!(who = ?ended.who, "an actor ended by a panic");
+            tracing::error!(actor = ?ended.actor_kind, "an actor ended by a panic");
         }
 
         // The next node that needs this provider starts it again.
-        if let ActorKind::Provider(_) = ended.who {
+        if let ActorKind::Provider(_) = ended.actor_kind {
             self.context.nodes.providers.forget_ended();
         }
 

@@ -190,7 +190,7 @@ pub struct Processes {
     located: BTreeMap<String, Located>,
     options: LaunchOptions,
     /// The flags for the command that installs a missing plugin.
-    pub(crate) commands: CommandHints,
+    pub(crate) command_hints: CommandHints,
     /// The processes that may have been started already.
     pub early: std::sync::Weak<EarlyPlugins>,
 }
@@ -201,7 +201,7 @@ impl Processes {
         Self {
             located,
             options,
-            commands: CommandHints::default(),
+            command_hints: CommandHints::default(),
             early: Default::default(),
         }
     }
@@ -217,7 +217,7 @@ impl Plugins for Processes {
             let located = self.located.get(source).ok_or_else(|| {
                 unstarted(format!(
                     "the provider {source} is not installed; run {}",
-                    self.commands.quote("init")
+                    self.command_hints.quote("init")
                 ))
             })?;
             if let Some(early) = self.early.upgrade().and_then(|it| it.take(source, located)) {

@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use pravo_model::{Address, Record};
-use pravo_plan::uses::{UsageGraph, users_of};
+use pravo_plan::usage::{UsageGraph, users_of};
 use pravo_store::{Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -120,7 +120,7 @@ impl RecordIndex {
 
     /// Returns each group that a record names, with the records that are used through it.
     pub(crate) fn groups(&self) -> BTreeMap<Address, Vec<Address>> {
-        pravo_plan::uses::through_groups(self.indexed().map(|(_, stored)| &stored.value))
+        pravo_plan::usage::through_groups(self.indexed().map(|(_, stored)| &stored.value))
     }
 
     /// Returns pairs of an address and one that it needs, by which each object that `ends` needs
@@ -157,7 +157,7 @@ impl RecordIndex {
     /// A state file has edges only between blocks, so its records seem to use all instances. Where
     /// both ends of such an edge are declared, the text says if it is one.
     pub(crate) fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
-        let mut used = pravo_plan::uses::through_records(record.all_dependencies(), |node| {
+        let mut used = pravo_plan::usage::through_records(record.all_dependencies(), |node| {
             Some(&self.get(node)?.value)
         });
 

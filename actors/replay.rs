@@ -1,8 +1,8 @@
 //! Follows each record through the skipped commits, from the oldest to this job's.
 //!
 //! Say that a skipped commit moves `db` to `main`, and the next one deletes the `moved` block. This
-//! job sees only `main`, and would destroy `db`. A *trace* is that record as a queue would have
-//! left it after one commit, so the last trace tells the plan to move it.
+//! job sees only `main`, and would destroy `db`. A *replayed record* is that record as a queue would
+//! have left it after one commit, so the last one tells the plan to move it.
 //!
 //! A record may have taken several paths: git does not say which parent of a merge was the trunk,
 //! and Terraform's file does not say which commits were applied to it. All paths are kept. The plan
@@ -45,14 +45,14 @@ pub struct Replay<'a> {
     finished: Option<&'a str>,
     /// The commits that a record or a running apply names.
     named: HashSet<Name>,
-    /// The content of each commit, and the traces after it.
+    /// The content of each commit, and the replayed records after it.
     after: HashMap<String, (Rc<CommitContent>, Rc<Traces>)>,
     result: SkippedEffects,
 }
 
 type Traces = BTreeMap<Subject, Vec<ReplayedRecord>>;
 
-/// The thing that a trace follows, by its first address.
+/// The thing that a replay follows, by its first address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Record(Address),
@@ -106,8 +106,8 @@ impl<'a> Replay<'a> {
         let is_shared = |other: &Rc<CommitContent>| Rc::ptr_eq(other, &content);
         let name = &Name::from(commit);
 
-        // Most commits of a large repository leave this root alone, and share the traces of their
-        // parent. One that a record names is still needed as the start of that trace.
+        // Most commits of a large repository leave this root alone, and share the records of their
+        // parent. One that a record names is still needed as the start of its replay.
         if let [(old, _)] = &before[..]
             && is_shared(old)
             && !self.named.contains(name)
@@ -116,26 +116,26 @@ impl<'a> Replay<'a> {
             return;
         }
 
-        let mut traces = Traces::new();
+        let mut replayed_records = Traces::new();
         for (old, all) in &before {
-            for (subject, trace) in each(all) {
+            for (subject, replayed_record) in each(all) {
                 let next = if is_shared(old) {
-                    trace.clone()
+                    replayed_record.clone()
                 } else {
-                    content.follow(name, trace, self.record_of(subject))
+                    content.follow(name, replayed_record, self.record_of(subject))
                 };
-                next.join(traces.entry(subject.clone()).or_default());
+                next.join(replayed_records.entry(subject.clone()).or_default());
             }
         }
-        self.start_records(name, &content, &mut traces);
-        self.start_held_nodes(name, &content, &mut traces);
+        self.start_records(name, &content, &mut replayed_records);
+        self.start_held_nodes(name, &content, &mut replayed_records);
 
         // The imports and policies of the finished commit are in the state already.
         if self.finished != Some(commit) && !before.iter().any(|(old, _)| is_shared(old)) {
-            self.note_edit(name, &content, &mut traces);
+            self.note_edit(name, &content, &mut replayed_records);
         }
         self.after
-            .insert(commit.to_owned(), (content, traces.into()));
+            .insert(commit.to_owned(), (content, replayed_records.into()));
     }
 
     /// Returns true if no commit so far has changed the root.
@@ -150,37 +150,37 @@ impl<'a> Replay<'a> {
         parents: &[String],
         own: &SkippedText,
     ) -> SkippedEffects {
-        let mut traces = Traces::new();
-        for (subject, trace) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
-            trace
+        let mut replayed_records = Traces::new();
+        for (subject, replayed_record) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
+            replayed_record
                 .clone()
-                .join(traces.entry(subject.clone()).or_default());
+                .join(replayed_records.entry(subject.clone()).or_default());
         }
 
-        for (subject, traces) in traces {
+        for (subject, replayed_records) in replayed_records {
             match subject {
-                Subject::Import(_) => self.result.imports.extend(traces),
-                Subject::Held(by, node) => self.finish_held_node(&by, node, traces, own),
+                Subject::Import(_) => self.result.imports.extend(replayed_records),
+                Subject::Held(by, node) => self.finish_held_node(&by, node, replayed_records, own),
                 Subject::Record(home) => {
                     let record = Arc::clone(&self.records[&home]);
 
                     // If this very commit has written the record, the job is being run again. The
                     // earlier commits are behind that record, and must not move it a second time.
                     let is_own = commit.is_some() && record.extras.commit.as_deref() == commit;
-                    let traces = if is_own { Vec::new() } else { traces };
-                    self.finish_record(&record, traces, own);
+                    let replayed_records = if is_own { Vec::new() } else { replayed_records };
+                    self.finish_record(&record, replayed_records, own);
                 }
             }
         }
         self.result
     }
 
-    /// Starts a trace for each record to which this commit may already be applied.
-    fn start_records(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
+    /// Starts to replay each record to which this commit may already be applied.
+    fn start_records(&self, commit: &Name, content: &CommitContent, replayed_records: &mut Traces) {
         let is_finished = self.finished == Some(commit);
 
         for record in self.records.values().filter(|it| it.mode == Mode::Managed) {
-            let all = traces
+            let all = replayed_records
                 .entry(Subject::Record(record.addr.clone()))
                 .or_default();
             let config = content.text().and_then(|it| it.configs.get(&record.addr));
@@ -201,22 +201,27 @@ impl<'a> Replay<'a> {
             };
 
             // A job may have moved a record, and have failed before it could update the object.
-            let mut trace = ReplayedRecord::of_record(record, start);
-            trace.applied = if is_finished || fits != Some(false) {
+            let mut replayed_record = ReplayedRecord::of_record(record, start);
+            replayed_record.applied = if is_finished || fits != Some(false) {
                 config.map(|it| it.arguments.clone())
             } else {
                 all.first().and_then(|it| it.applied.clone())
             };
             if !is_finished {
-                trace = content.follow(commit, &trace, Some(record));
+                replayed_record = content.follow(commit, &replayed_record, Some(record));
             }
-            trace.join(all);
+            replayed_record.join(all);
         }
     }
 
-    /// Starts a trace for each resource that the running job of a commit has locked. It may have no
+    /// Starts to replay each resource that the running job of a commit has locked. It may have no
     /// record yet, but will have one by the time that this job applies.
-    fn start_held_nodes(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
+    fn start_held_nodes(
+        &self,
+        commit: &Name,
+        content: &CommitContent,
+        replayed_records: &mut Traces,
+    ) {
         let Some(text) = content.text() else {
             return;
         };
@@ -227,16 +232,17 @@ impl<'a> Replay<'a> {
             .filter(|it| commit_of(it) == Some(commit));
         let held = applies.flat_map(|it| &it.nodes);
         for decl in held.filter_map(|it| text.resources.get(it)) {
-            let trace = ReplayedRecord::of_resource(decl, commit, text.arguments_of(&decl.address));
-            traces.insert(
+            let replayed_record =
+                ReplayedRecord::of_resource(decl, commit, text.arguments_of(&decl.address));
+            replayed_records.insert(
                 Subject::Held(commit.clone(), decl.address.clone()),
-                vec![trace],
+                vec![replayed_record],
             );
         }
     }
 
     /// Notes the imports, the policies or the errors of a commit that changes the root.
-    fn note_edit(&mut self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
+    fn note_edit(&mut self, commit: &Name, content: &CommitContent, replayed_records: &mut Traces) {
         let result = &mut self.result;
         result.last_edit = Some(commit.to_string());
         let text = match content {
@@ -246,7 +252,7 @@ impl<'a> Replay<'a> {
         };
 
         for decl in text.resources.values().filter(|it| it.imports) {
-            let all = traces.entry(Subject::Import(decl.address.clone()));
+            let all = replayed_records.entry(Subject::Import(decl.address.clone()));
             ReplayedRecord::of_resource(decl, commit, None).join(all.or_default());
         }
         if text.may_import {
@@ -262,14 +268,25 @@ impl<'a> Replay<'a> {
         }
     }
 
-    fn finish_record(&mut self, record: &Record, traces: Vec<ReplayedRecord>, own: &SkippedText) {
+    fn finish_record(
+        &mut self,
+        record: &Record,
+        replayed_records: Vec<ReplayedRecord>,
+        own: &SkippedText,
+    ) {
         let start = ReplayedRecord::of_record(record, StartEvidence::Named);
         let plain = own.apply_to(&start);
-        let do_agree = traces.iter().all(|it| !it.differs_from(&traces[0]));
+        let do_agree = replayed_records
+            .iter()
+            .all(|it| !it.differs_from(&replayed_records[0]));
 
-        let mut paths = Vec::from_iter(traces.into_iter().map(|it| ReplayPath::to(own, it)));
+        let mut paths = Vec::from_iter(
+            replayed_records
+                .into_iter()
+                .map(|it| ReplayPath::to(own, it)),
+        );
         for ReplayPath {
-            trace,
+            replayed_record,
             end,
             is_certain,
         } in &mut paths
@@ -278,27 +295,34 @@ impl<'a> Replay<'a> {
 
             // The record is protected, and only a commit whose job has not run lifts that. This is
             // no reason to let a destroy pass.
-            if plain.is_protected() && !end.is_protected() && !trace.commit.is_empty() {
-                let commit = trace.commit.clone();
-                trace.add_conflict(ReplayConflict::Unprotected { commit });
+            if plain.is_protected() && !end.is_protected() && !replayed_record.commit.is_empty() {
+                let commit = replayed_record.commit.clone();
+                replayed_record.add_conflict(ReplayConflict::Unprotected { commit });
             }
         }
 
         // The blocks of this job's own commit always win.
-        if let Some(ReplayPath { trace, end, .. }) = paths.first().filter(|_| do_agree) {
+        if let Some(ReplayPath {
+            replayed_record,
+            end,
+            ..
+        }) = paths.first().filter(|_| do_agree)
+        {
             let has_own_block =
                 plain.address != start.address || plain.lifecycle.forget && !record.forget;
             let contradicts = end.address != plain.address || end.outcome != plain.outcome;
-            if trace.differs_from(&start) && !(has_own_block && contradicts) {
+            if replayed_record.differs_from(&start) && !(has_own_block && contradicts) {
                 self.result
                     .followed
-                    .insert(record.addr.clone(), trace.clone());
+                    .insert(record.addr.clone(), replayed_record.clone());
             }
         }
 
         // A path on which no commit has touched the record needs no check. The entry itself stays,
         // since it shows that the replay has seen this record.
-        paths.retain(|it| !it.trace.commit.is_empty() || !it.trace.conflicts.is_empty());
+        paths.retain(|it| {
+            !it.replayed_record.commit.is_empty() || !it.replayed_record.conflicts.is_empty()
+        });
         self.result.paths.insert(record.addr.clone(), paths);
     }
 
@@ -306,21 +330,28 @@ impl<'a> Replay<'a> {
         &mut self,
         by: &Name,
         node: Address,
-        traces: Vec<ReplayedRecord>,
+        replayed_records: Vec<ReplayedRecord>,
         own: &SkippedText,
     ) {
         // If the running job makes the very object that this commit wants, no later plan will
         // destroy it, and so creates need not wait for it.
         let arguments = own.arguments_of(&node);
-        if arguments.is_some() && traces.iter().all(|it| it.applied == arguments) {
+        if arguments.is_some() && replayed_records.iter().all(|it| it.applied == arguments) {
             self.result
                 .held_alike
                 .insert((by.to_string(), node.clone()));
         }
 
-        for ReplayPath { trace, end, .. } in traces.into_iter().map(|it| ReplayPath::to(own, it)) {
-            let has_left = trace.address != node || trace.has_ended();
-            self.result.doubts_held_nodes |= !trace.conflicts.is_empty()
+        for ReplayPath {
+            replayed_record,
+            end,
+            ..
+        } in replayed_records
+            .into_iter()
+            .map(|it| ReplayPath::to(own, it))
+        {
+            let has_left = replayed_record.address != node || replayed_record.has_ended();
+            self.result.doubts_held_nodes |= !replayed_record.conflicts.is_empty()
                 || has_left && own.resources.contains_key(&node)
                 || end.outcome == ReplayOutcome::Supplanted;
         }
@@ -329,9 +360,9 @@ impl<'a> Replay<'a> {
     /// Returns the records, with a copy of each at any free address to which the commits move it.
     fn moved_records(&self, parents: &[String], text: &SkippedText) -> Records {
         let mut records = self.records.clone();
-        for (subject, trace) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
+        for (subject, replayed_record) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
             if let Subject::Record(home) = subject {
-                let address = text.apply_to(trace).address;
+                let address = text.apply_to(replayed_record).address;
                 records.entry(address).or_insert_with_key(|address| {
                     let mut moved = Versioned::clone(&self.records[home]);
                     moved.value.addr = address.clone();
@@ -361,45 +392,46 @@ impl CommitContent {
     fn follow(
         &self,
         commit: &Name,
-        trace: &ReplayedRecord,
+        replayed_record: &ReplayedRecord,
         record: Option<&Record>,
     ) -> ReplayedRecord {
         match self {
-            Self::Text(text) => text.follow(commit, trace, record),
-            Self::Broken => trace.clone(),
+            Self::Text(text) => text.follow(commit, replayed_record, record),
+            Self::Broken => replayed_record.clone(),
             Self::Unread(gap) => {
-                let mut trace = trace.clone();
-                trace.add_conflict(ReplayConflict::Unread(Arc::clone(gap)));
-                trace
+                let mut replayed_record = replayed_record.clone();
+                replayed_record.add_conflict(ReplayConflict::Unread(Arc::clone(gap)));
+                replayed_record
             }
         }
     }
 }
 
 impl ReplayPath {
-    /// Extends a trace to this job's commit. An edit that this commit also has is no conflict.
-    fn to(own: &SkippedText, mut trace: ReplayedRecord) -> Self {
-        let end = own.apply_to(&trace);
+    /// Extends a replay to this job's commit. An edit that this commit also has is no conflict.
+    fn to(own: &SkippedText, mut replayed_record: ReplayedRecord) -> Self {
+        let end = own.apply_to(&replayed_record);
         let wanted = own
             .arguments_of(&end.address)
             .filter(|_| end.outcome == ReplayOutcome::Recorded);
-        trace.conflicts.retain(|conflict| match conflict {
+        replayed_record.conflicts.retain(|conflict| match conflict {
             ReplayConflict::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
             _ => true,
         });
 
         Self {
-            is_certain: trace.start >= StartEvidence::Finished,
-            trace,
+            is_certain: replayed_record.start >= StartEvidence::Finished,
+            replayed_record,
             end,
         }
     }
 }
 
-fn each(traces: &Traces) -> impl Iterator<Item = (&Subject, &ReplayedRecord)> {
-    traces
-        .iter()
-        .flat_map(|(subject, all)| all.iter().map(move |trace| (subject, trace)))
+fn each(replayed_records: &Traces) -> impl Iterator<Item = (&Subject, &ReplayedRecord)> {
+    replayed_records.iter().flat_map(|(subject, all)| {
+        all.iter()
+            .map(move |replayed_record| (subject, replayed_record))
+    })
 }
 
 fn commit_of(apply: &RunningApply) -> Option<&str> {

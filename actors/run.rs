@@ -56,14 +56,18 @@ impl RunError {
     }
 
     /// Creates the error for a stale plan, with a line for each reason.
-    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display], commands: &CommandHints) -> Self {
+    pub fn stale(
+        is_saved: bool,
+        reasons: &[impl fmt::Display],
+        command_hints: &CommandHints,
+    ) -> Self {
         let mut diagnostic = Diagnostic::error(if is_saved {
             // The command that saved the plan had flags of its own, which are not known here.
             "saved plan is stale; run \"pravo plan\" again:".to_owned()
         } else {
             format!(
                 "the plan changed while it waited; run {} again:",
-                commands.quote("apply")
+                command_hints.quote("apply")
             )
         });
         for reason in reasons {
@@ -144,7 +148,9 @@ impl RunError {
             let address = spelling.argument(address);
             last.add_command(
                 "if the object is gone or is to stay, forget it with",
-                spelling.commands.arguments(&format!("state rm {address}")),
+                spelling
+                    .command_hints
+                    .arguments(&format!("state rm {address}")),
             );
         }
         self

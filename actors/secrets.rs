@@ -5,8 +5,8 @@
 
 mod inputs;
 pub(crate) mod log;
+mod prefixes;
 mod repeated;
-mod starts;
 
 pub use inputs::marked_paths;
 pub(crate) use inputs::{NodeSecrets, recorded_paths};
@@ -16,8 +16,8 @@ use base64::engine::general_purpose::STANDARD;
 use pravo_model::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
+use prefixes::{LONG, SecretPrefixes};
 use repeated::MIN_INFIX_BYTES;
-use starts::{LONG, SecretPrefixes};
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
 
@@ -28,7 +28,7 @@ const MASK: &str = "(sensitive)";
 #[derive(Clone, Debug, Default)]
 pub struct Secrets {
     forms: BTreeSet<String>,
-    starts: SecretPrefixes,
+    prefixes: SecretPrefixes,
 }
 
 impl Secrets {
@@ -89,7 +89,7 @@ impl Secrets {
     }
 
     fn insert(&mut self, form: String) {
-        self.starts.insert(form.as_bytes());
+        self.prefixes.insert(form.as_bytes());
         self.forms.insert(form);
     }
 
@@ -117,7 +117,7 @@ impl Secrets {
     /// Adds those of others.
     pub(crate) fn join(&mut self, others: &Self) {
         self.forms.extend(others.forms.iter().cloned());
-        self.starts.join(&others.starts);
+        self.prefixes.join(&others.prefixes);
     }
 
     /// Masks the secrets in a text. If two overlap, the longer one wins.
@@ -155,7 +155,7 @@ impl Secrets {
 
     /// Returns the length of the longest long secret that a text begins with.
     fn long_at(&self, text: &str) -> Option<usize> {
-        if !self.starts.begins_long(text.as_bytes()) {
+        if !self.prefixes.begins_long(text.as_bytes()) {
             return None;
         }
         let start = &text[..(LONG..).find(|end| text.is_char_boundary(*end))?];
@@ -167,12 +167,12 @@ impl Secrets {
 
     /// Returns the length of the longest short secret that stands alone at a position.
     fn short_at(&self, text: &str, at: usize) -> Option<usize> {
-        if !self.starts.has_short() || text[..at].ends_with(char::is_alphanumeric) {
+        if !self.prefixes.has_short() || text[..at].ends_with(char::is_alphanumeric) {
             return None;
         }
         (1..LONG).rev().find(|length| {
             text.get(at..at + length).is_some_and(|word| {
-                self.starts.is_short(word.as_bytes())
+                self.prefixes.is_short(word.as_bytes())
                     && !text[at + length..].starts_with(char::is_alphanumeric)
             })
         })

@@ -88,15 +88,15 @@ impl Session {
     /// # Errors
     /// Fails if a provider or type is not installed, there is a dependency cycle, or no thread can
     /// be started.
-    pub fn start(mut job: SessionInputs) -> Result<Self, RunError> {
-        let graph = CurrentGraph::new(Arc::new(build_graph(&mut job)?));
-        let options = job.options.clone();
+    pub fn start(mut inputs: SessionInputs) -> Result<Self, RunError> {
+        let graph = CurrentGraph::new(Arc::new(build_graph(&mut inputs)?));
+        let options = inputs.options.clone();
 
         let (ready, started) = bounded(1);
         let shared_graph = graph.clone();
         let thread = std::thread::Builder::new()
             .name("engine".to_owned())
-            .spawn(move || run_actors(job, shared_graph, &ready))
+            .spawn(move || run_actors(inputs, shared_graph, &ready))
             .map_err(|error| {
                 RunError::failed(format!("the engine could not be started: {error}"))
             })?;
@@ -140,7 +140,7 @@ impl Session {
         }
 
         // A loop over the result of a data source may still declare a resource with `$import`.
-        let may_find_more_nodes = !self.graph.open.containers.is_empty();
+        let may_find_more_nodes = !self.graph.undecided.containers.is_empty();
         let mut declared = self.graph.nodes.iter().map(|node| &node.decl);
         may_find_more_nodes || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
     }
@@ -314,17 +314,17 @@ impl Drop for Session {
 }
 
 /// Builds the graph that the session starts with.
-fn build_graph(job: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
-    let spec = job.specification.as_mut();
-    let installed = job.installed.clone();
-    let records = &job.loaded.records;
-    let skipped = job.options.skipped.clone();
+fn build_graph(inputs: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
+    let spec = inputs.specification.as_mut();
+    let installed = inputs.installed.clone();
+    let records = &inputs.loaded.records;
+    let skipped = inputs.options.skipped.clone();
 
     // A plan finds out round by round which nodes exist. A saved plan brings the values that
     // decided that, and a destroy or a refresh goes by the records.
-    match job.options.deciding_values.take() {
+    match inputs.options.deciding_values.take() {
         Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values, skipped),
-        None if matches!(job.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly) => {
+        None if matches!(inputs.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly) => {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
         }
         None => ResourceGraph::new(spec, installed, records, skipped),
@@ -334,14 +334,14 @@ fn build_graph(job: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
 /// The body of the session's thread. It hands out the planner's address, and runs until it is
 /// stopped.
 fn run_actors(
-    job: SessionInputs,
+    inputs: SessionInputs,
     graph: CurrentGraph,
     ready: &Sender<(Addr<Planner>, ArbiterHandle)>,
 ) {
     let system = System::new();
     let arbiter = Arbiter::current();
     let planner = system.block_on(async move {
-        Planner::create(|actor| Planner::new(connect_parts(job, graph, &actor.address())))
+        Planner::create(|actor| Planner::new(connect_parts(inputs, graph, &actor.address())))
     });
 
     if ready.send((planner, arbiter)).is_ok()
@@ -352,20 +352,28 @@ fn run_actors(
 }
 
 /// Starts the evaluator, and connects the parts of a session with each other and with the planner.
-fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
+fn connect_parts(
+    inputs: SessionInputs,
+    graph: CurrentGraph,
+    planner: &Addr<Planner>,
+) -> RunContext {
     // The planner hears of the end of every other actor.
     let supervisor = planner.clone().recipient();
 
     let guard = EndGuard::new(ActorKind::Evaluator, supervisor.clone());
-    let files = Arc::new(NamedFiles::new(&job.root));
-    let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask)
-        .with_files(Arc::clone(&files));
+    let files = Arc::new(NamedFiles::new(&inputs.root));
+    let state = EvalState::new(
+        inputs.specification,
+        Arc::clone(&graph),
+        inputs.options.log_mask,
+    )
+    .with_files(Arc::clone(&files));
     let evaluator = Evaluator::new(state, guard).start();
 
     // Whatever a plugin says passes the evaluator, which knows the secrets to mask.
     let plugins = Arc::new(MaskingPlugins {
-        plugins: job.plugins,
-        installed: job.installed,
+        plugins: inputs.plugins,
+        installed: inputs.installed,
         evaluator: evaluator.clone(),
     });
     let evaluator = EvaluatorClient::new(evaluator, graph.clone());
@@ -374,12 +382,12 @@ fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner
     let providers = Providers::new(
         graph.clone(),
         plugins,
-        job.events.clone(),
+        inputs.events.clone(),
         supervisor.clone(),
     );
     let providers = Rc::new(providers);
     let progress = Rc::new(Progress::new(
-        job.events,
+        inputs.events,
         Arc::clone(&graph.spelling),
         evaluator.clone(),
         Rc::clone(&cancellation),
@@ -390,10 +398,10 @@ fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner
         Rc::clone(&providers),
         Rc::clone(&progress),
         Rc::clone(&cancellation),
-        Arc::clone(&job.clock),
+        Arc::clone(&inputs.clock),
     );
 
-    let parallelism = job.options.parallelism.max(1);
+    let parallelism = inputs.options.parallelism.max(1);
     let nodes = Rc::new(NodeContext {
         graph: graph.clone(),
         evaluator: evaluator.clone(),
@@ -402,14 +410,14 @@ fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner
         progress: Rc::clone(&progress),
         cancellation: Rc::clone(&cancellation),
         permits: Semaphore::new(parallelism),
-        locker: job.locker.clone(),
-        unwritten: UnwrittenChanges::new(job.options.writes, graph.conventions.carries_writes),
-        records_refresh: job.options.records_refresh,
-        clock: job.clock,
+        locker: inputs.locker.clone(),
+        unwritten: UnwrittenChanges::new(inputs.options.writes, graph.conventions.carries_writes),
+        records_refresh: inputs.options.records_refresh,
+        clock: inputs.clock,
         files,
-        apply_follows: job.options.apply_follows,
-        local_exec: job.options.local_exec.clone(),
-        generator: job.options.generator.clone(),
+        apply_follows: inputs.options.apply_follows,
+        local_exec: inputs.options.local_exec.clone(),
+        generator: inputs.options.generator.clone(),
     });
 
     RunContext {
@@ -418,11 +426,11 @@ fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner
         evaluator,
         progress,
         cancellation,
-        locker: job.locker,
+        locker: inputs.locker,
         parallelism,
-        root: job.root,
-        loaded: RefCell::new(Some(job.loaded)),
-        trunk: job.options.trunk,
+        root: inputs.root,
+        loaded: RefCell::new(Some(inputs.loaded)),
+        trunk: inputs.options.trunk,
         reports: planner.clone().recipient(),
         lost_locks: planner.clone().recipient(),
         supervisor,

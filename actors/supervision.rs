@@ -35,21 +35,24 @@ pub(crate) enum ActorKind {
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub(crate) struct ActorEnded {
-    pub(crate) who: ActorKind,
+    pub(crate) actor_kind: ActorKind,
     pub(crate) panicked: bool,
 }
 
 /// Reports the end of the actor that holds it.
 pub(crate) struct EndGuard {
-    who: ActorKind,
+    actor_kind: ActorKind,
     /// The receiver of [`ActorEnded`]; `None` after [`EndGuard::dismiss`].
     reply_to: Option<Recipient<ActorEnded>>,
 }
 
 impl EndGuard {
-    pub(crate) fn new(who: ActorKind, reply_to: Recipient<ActorEnded>) -> Self {
+    pub(crate) fn new(actor_kind: ActorKind, reply_to: Recipient<ActorEnded>) -> Self {
         let reply_to = Some(reply_to);
-        Self { who, reply_to }
+        Self {
+            actor_kind,
+            reply_to,
+        }
     }
 
     /// Suppresses the notification, for an actor that has sent its report.
@@ -64,7 +67,7 @@ impl Drop for EndGuard {
             return;
         };
         let ended = ActorEnded {
-            who: self.who.clone(),
+            actor_kind: self.actor_kind.clone(),
             panicked: std::thread::panicking(),
         };
         // This ignores the mailbox limit, because otherwise the planner could wait forever.

@@ -39,8 +39,8 @@ impl Handler<PrepareCall> for Evaluator {
 impl Handler<SetEphemeral> for Evaluator {
     type Result = Result<(), SpecErrors>;
 
-    fn handle(&mut self, give: SetEphemeral, _: &mut Self::Context) -> Self::Result {
-        self.state().give(give.index, &give.value)
+    fn handle(&mut self, message: SetEphemeral, _: &mut Self::Context) -> Self::Result {
+        self.state().give(message.index, &message.value)
     }
 }
 

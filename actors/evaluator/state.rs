@@ -9,7 +9,6 @@ mod diff;
 mod ephemerals;
 mod groups;
 mod memory;
-mod opinion;
 mod outcome;
 mod providers;
 mod rounds;
@@ -17,6 +16,7 @@ mod secrets;
 mod testing;
 mod triggers;
 mod unused;
+mod verify;
 
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
@@ -35,7 +35,6 @@ pub(crate) use configured::ConfiguredResource;
 pub(crate) use describe::{ConfigMatch, NodeDescription};
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, EphemeralStep};
-pub(crate) use opinion::{ResultsToVerify, VerifyMismatch, VerifyOutcome};
 use pravo_store::Records;
 pub(crate) use providers::ProviderNow;
 pub(crate) use rounds::DiscoveredNodes;
@@ -46,6 +45,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use testing::Inspection;
 pub(crate) use unused::NewAnswer;
+pub(crate) use verify::{ResultsToVerify, VerifyMismatch, VerifyOutcome};
 
 /// The records and requests that a pass of a plan starts from.
 #[derive(Clone)]
@@ -613,7 +613,7 @@ impl EvalState {
         let mut values = BTreeMap::new();
         for decl in Arc::clone(&self.graph).outputs.iter() {
             let name = decl.address.to_string();
-            if self.graph.open.outputs.contains(&name) {
+            if self.graph.undecided.outputs.contains(&name) {
                 continue;
             }
             let value = match recorded.get(&name).filter(|old| self.is_cached(decl, old)) {

@@ -26,7 +26,7 @@ pub(crate) struct Ephemerals {
 #[derive(Debug)]
 pub(crate) struct EphemeralValue {
     pub(crate) decl: EphemeralDecl,
-    pub(crate) what: EphemeralKind,
+    pub(crate) kind: EphemeralKind,
 }
 
 #[derive(Debug)]
@@ -43,7 +43,7 @@ impl EphemeralValue {
     }
 
     pub(crate) fn is_call(&self) -> bool {
-        matches!(self.what, EphemeralKind::Call(..))
+        matches!(self.kind, EphemeralKind::Call(..))
     }
 }
 
@@ -66,13 +66,13 @@ impl Ephemerals {
     ) -> Result<Self, RunError> {
         let mut list = Vec::with_capacity(declared.ephemerals.len());
         for decl in declared.ephemerals.iter().cloned() {
-            let what = what(&decl, installed, spelling)?;
-            list.push(EphemeralValue { decl, what });
+            let kind = kind_of(&decl, installed, spelling)?;
+            list.push(EphemeralValue { decl, kind });
         }
         // Variables are available from the start, so nothing waits for them.
         let without_variables = |mut all: Vec<Vec<usize>>| {
             for indexes in &mut all {
-                indexes.retain(|index| !matches!(list[*index].what, EphemeralKind::Variable));
+                indexes.retain(|index| !matches!(list[*index].kind, EphemeralKind::Variable));
             }
             all
         };
@@ -144,7 +144,7 @@ impl Ephemerals {
 }
 
 /// Looks up the schema of an ephemeral resource or a function.
-fn what(
+fn kind_of(
     decl: &EphemeralDecl,
     installed: &BTreeMap<String, PluginInfo>,
     spelling: &Spelling,

@@ -10,11 +10,11 @@
 //! Read next: `../replay.rs`, `skipped/check.rs` and `undeclared.rs`.
 
 mod check;
-mod trace;
+mod record;
 
-pub(crate) use trace::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, StartEvidence};
+pub(crate) use record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, StartEvidence};
 
-use super::open::Deciders;
+use super::undecided::Deciders;
 use pravo_model::policy::Rule;
 use pravo_model::{Address, Diagnostic};
 use std::collections::{BTreeMap, HashSet};
@@ -67,7 +67,7 @@ pub struct HistoryGap {
 #[derive(Debug)]
 pub(crate) struct ReplayPath {
     /// The record after the skipped commits.
-    pub(crate) trace: ReplayedRecord,
+    pub(crate) replayed_record: ReplayedRecord,
     /// The record after this job's commit too.
     pub(crate) end: ReplayedRecord,
     /// False if the record may already reflect those commits, as after an apply by Terraform.
@@ -83,7 +83,7 @@ impl SkippedEffects {
     /// Asks for no proof of what the plan destroys, because its preview has given that proof.
     pub fn trust_destroys(&mut self) {
         for path in self.paths.values_mut().flatten() {
-            path.trace.conflicts.clear();
+            path.replayed_record.conflicts.clear();
         }
     }
 
@@ -115,11 +115,11 @@ impl SkippedEffects {
     }
 
     /// Returns the path that the plan follows for the record which an apply has left at `home`.
-    pub(crate) fn trace(&self, home: &Address) -> Option<&ReplayedRecord> {
+    pub(crate) fn replayed_record(&self, home: &Address) -> Option<&ReplayedRecord> {
         self.followed.get(home)
     }
 
-    pub(crate) fn traces(&self) -> impl Iterator<Item = (&Address, &ReplayedRecord)> {
+    pub(crate) fn replayed_records(&self) -> impl Iterator<Item = (&Address, &ReplayedRecord)> {
         self.followed.iter()
     }
 }

@@ -42,7 +42,7 @@ impl UndeclaredRules<'_> {
                 let Some(fate) = self.fate(record, former) else {
                     continue;
                 };
-                let is_replayed = self.trace(former).is_some();
+                let is_replayed = self.replayed_record(former).is_some();
                 let successor = || successors.get(&fate.address).filter(|_| is_replayed);
                 let Some(index) = graph.index(&fate.address).or_else(successor) else {
                     elsewhere.push((former.clone(), fate.address));
@@ -75,34 +75,38 @@ impl UndeclaredRules<'_> {
 
         let successors = Successors::of(nodes);
         let recorded = skipped
-            .traces()
+            .replayed_records()
             .filter(|(_, it)| it.outcome == ReplayOutcome::Recorded);
-        for (home, trace) in recorded {
+        for (home, replayed_record) in recorded {
             if let Some(index) = graph.index(home).or(successors.get(home)) {
                 let lifecycle = &mut Arc::make_mut(&mut nodes[index].decl).extras.lifecycle;
                 lifecycle
                     .prevent_destroy
-                    .get_or_insert(trace.lifecycle.prevent_destroy);
-                lifecycle.destroy.get_or_insert(!trace.lifecycle.forget);
+                    .get_or_insert(replayed_record.lifecycle.prevent_destroy);
+                lifecycle
+                    .destroy
+                    .get_or_insert(!replayed_record.lifecycle.forget);
             }
         }
     }
 
     /// Applies the rules to one of a resource's addresses. A data source is simply read again.
     fn fate(self, record: &Record, address: &Address) -> Option<Fate> {
-        match self.trace(address) {
+        match self.replayed_record(address) {
             _ if record.mode != Mode::Managed => None,
-            Some(trace) if trace.outcome == ReplayOutcome::Forgotten => Some(Fate {
-                address: address.clone(),
-                lifecycle: Some(trace.lifecycle),
-            }),
-            Some(trace) => Some(trace.fate(self.own)),
+            Some(replayed_record) if replayed_record.outcome == ReplayOutcome::Forgotten => {
+                Some(Fate {
+                    address: address.clone(),
+                    lifecycle: Some(replayed_record.lifecycle),
+                })
+            }
+            Some(replayed_record) => Some(replayed_record.fate(self.own)),
             None => self.own.fate(address, &record.origin.type_name),
         }
     }
 
-    fn trace(&self, address: &Address) -> Option<&ReplayedRecord> {
-        self.skipped?.trace(address)
+    fn replayed_record(&self, address: &Address) -> Option<&ReplayedRecord> {
+        self.skipped?.replayed_record(address)
     }
 }
 
@@ -119,8 +123,9 @@ impl ResourceGraph {
 
     /// Returns the skipped commit that has forgotten a record, if there is one.
     pub(crate) fn forgotten_by(&self, record: &Record) -> Option<String> {
-        let trace = self.skipped.as_ref()?.trace(&record.addr)?;
-        (trace.outcome == ReplayOutcome::Forgotten).then(|| short_hash(&trace.commit))
+        let replayed_record = self.skipped.as_ref()?.replayed_record(&record.addr)?;
+        (replayed_record.outcome == ReplayOutcome::Forgotten)
+            .then(|| short_hash(&replayed_record.commit))
     }
 
     /// Returns the language that declares an address, or would have to.

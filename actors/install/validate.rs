@@ -45,7 +45,7 @@ impl Installer {
             .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
         let declared = specification.declarations();
         let spelling = Spelling {
-            commands: self.options.commands.clone(),
+            command_hints: self.options.command_hints.clone(),
             ..declared.spelling()
         };
         let mut diagnostics = Vec::new();
@@ -164,7 +164,7 @@ fn checks(
             RunError::failed(format!(
                 "{}: the installed provider has no type {type_name}; run {}",
                 spelling.of(&address),
-                spelling.commands.quote("init")
+                spelling.command_hints.quote("init")
             ))
         })?;
         let config = specification.evaluate_config(&address, schema)?;

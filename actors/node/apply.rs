@@ -259,7 +259,7 @@ impl Run<'_> {
         let difference = self.context.evaluator.mask(difference).await;
         let reason = format!("{}: {difference}", self.name());
         if !self.work.is_saved {
-            return RunError::stale(false, &[reason], &self.context.graph.spelling.commands);
+            return RunError::stale(false, &[reason], &self.context.graph.spelling.command_hints);
         }
 
         let mut error = Diagnostic::error(reason);

@@ -158,12 +158,12 @@ impl ResourceClient<'_> {
         &self,
         prior: &Object,
         tainted: bool,
-        wanted: DesiredConfig<'_>,
+        desired_config: DesiredConfig<'_>,
     ) -> Result<ProviderPlan, PluginError> {
         let nothing = Object::default();
         let from = if tainted { &nothing } else { prior };
-        let mut warnings = self.validate(Mode::Managed, wanted.config).await?;
-        let answer = self.plan(from, wanted).await?;
+        let mut warnings = self.validate(Mode::Managed, desired_config.config).await?;
+        let answer = self.plan(from, desired_config).await?;
         warnings.extend(answer.warnings.iter().cloned());
         let block = &self.typed.schema.block;
         let kept = forcing_paths(block, &from.data, &answer.planned, &answer.requires_replace);
@@ -173,13 +173,13 @@ impl ResourceClient<'_> {
                 self.named
             ))
         })?;
-        let action = decide(&from.data, &answer.planned, &forcing, wanted.anew);
+        let action = decide(&from.data, &answer.planned, &forcing, desired_config.anew);
         let answer = if action == Action::Replace {
             let again = Object {
                 private: answer.private,
                 ..Object::default()
             };
-            self.plan(&again, wanted).await?
+            self.plan(&again, desired_config).await?
         } else {
             answer
         };
@@ -198,12 +198,15 @@ impl ResourceClient<'_> {
     async fn plan(
         &self,
         prior: &Object,
-        wanted: DesiredConfig<'_>,
+        desired_config: DesiredConfig<'_>,
     ) -> Result<Planned, PluginError> {
         let block = &self.typed.schema.block;
-        let config = wanted
-            .rule
-            .keep(block, &prior.data, wanted.config, wanted.ignored);
+        let config = desired_config.rule.keep(
+            block,
+            &prior.data,
+            desired_config.config,
+            desired_config.ignored,
+        );
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
             meta: self.meta.map(str::to_owned),
@@ -215,11 +218,13 @@ impl ResourceClient<'_> {
         };
         let mut answer = self.plugin.call(request).await?;
         answer.planned = self.canonical(answer.planned);
-        if answer.legacy && !prior.data.is_null() && !wanted.ignored.is_empty() {
-            answer.planned =
-                wanted
-                    .rule
-                    .put_back(block, &prior.data, &answer.planned, wanted.ignored);
+        if answer.legacy && !prior.data.is_null() && !desired_config.ignored.is_empty() {
+            answer.planned = desired_config.rule.put_back(
+                block,
+                &prior.data,
+                &answer.planned,
+                desired_config.ignored,
+            );
         }
         let violations = check_plan(self.typed.contract(), &prior.data, &config, &answer.planned);
         if violations.is_empty() {
@@ -242,7 +247,7 @@ impl ResourceClient<'_> {
 
     /// Asks the provider to plan a destroy, and returns the private data for it.
     pub(crate) async fn propose_delete(&self, prior: &Object) -> Result<ProviderPlan, PluginError> {
-        let mut proposal = ProviderPlan {
+        let mut provider_plan = ProviderPlan {
             action: Action::Delete,
             planned: Data::Null,
             private: prior.private.clone(),
@@ -251,7 +256,7 @@ impl ResourceClient<'_> {
             warnings: Vec::new(),
         };
         if !self.plugin.plans_destroy() {
-            return Ok(proposal);
+            return Ok(provider_plan);
         }
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
@@ -270,10 +275,10 @@ impl ResourceClient<'_> {
                 self.named
             )));
         }
-        proposal.private = answer.private;
-        proposal.identity = answer.identity;
-        proposal.warnings = answer.warnings;
-        Ok(proposal)
+        provider_plan.private = answer.private;
+        provider_plan.identity = answer.identity;
+        provider_plan.warnings = answer.warnings;
+        Ok(provider_plan)
     }
 
     /// Reads a data source.

@@ -101,7 +101,7 @@ pub(crate) fn refusal(
     let to = spelling.argument(&decl.address);
     let forget = format!(
         "run {}",
-        spelling.commands.quote(&format!("state rm {from}"))
+        spelling.command_hints.quote(&format!("state rm {from}"))
     );
     let (was, is, advice) = if record.mode != decl.mode {
         let word = |mode| match mode {
@@ -117,7 +117,7 @@ pub(crate) fn refusal(
     } else if old.type_name == new.type_name {
         let advice = format!(
             "if the provider only has a new name, run {}",
-            spelling.commands.quote(&format!(
+            spelling.command_hints.quote(&format!(
                 "state replace-provider {} {}",
                 old.provider, new.source
             ))
@@ -130,7 +130,7 @@ pub(crate) fn refusal(
     } else {
         let advice = format!(
             "to keep the object, {forget}, then {}",
-            spelling.commands.quote(&format!("import {to} ID"))
+            spelling.command_hints.quote(&format!("import {to} ID"))
         );
         (
             format!("a {}", old.type_name),

@@ -114,7 +114,9 @@ async fn ask_provider(
 ) -> Result<PlannedNode, RunError> {
     let plugin = match work.provider.acquire().await {
         Ok(plugin) => plugin,
-        Err(problem) => return without_plugin(work, problem, refreshed, &context.graph.spelling),
+        Err(plugin_error) => {
+            return without_plugin(work, plugin_error, refreshed, &context.graph.spelling);
+        }
     };
 
     // Rare paths are boxed here and below, because the future of every node is as large as its
@@ -144,8 +146,8 @@ async fn ask_provider(
     };
 
     refreshed.is_lost = result.as_ref().is_err_and(PluginError::is_lost);
-    result.map_err(|problem| {
-        let error = error_of(context, work, problem);
+    result.map_err(|plugin_error| {
+        let error = error_of(context, work, plugin_error);
 
         // If a provider refuses a delete, removing the record may be the only way out.
         if matches!(work.goal, PlanGoal::Delete { .. }) && !refreshed.is_lost {
@@ -190,12 +192,12 @@ async fn plan_declared(
 
     let proposed =
         if has_cause || is_read || work.has_other_provider_config() || work.has_other_files() {
-            let wanted = DesiredConfig {
+            let desired_config = DesiredConfig {
                 anew: task.causes.iter().any(Reason::forces_replacement),
                 ..desired(context, work, &task.config)
             };
             let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
-            asked.propose(&prior.object, tainted, wanted).await
+            asked.propose(&prior.object, tainted, desired_config).await
         } else {
             Ok(no_change(&prior.object))
         };
@@ -205,20 +207,20 @@ async fn plan_declared(
         .record(context, work, proposed.as_ref().ok(), refreshed)
         .await?;
     let prior = prior.object;
-    let mut proposal = proposed?;
+    let mut provider_plan = proposed?;
 
-    refreshed.plans_change = proposal.action != Action::NoOp;
+    refreshed.plans_change = provider_plan.action != Action::NoOp;
     let must_record = refreshed.plans_change
         || work.has_other_secret_origins()
         || refreshed
             .found
             .is_some_and(|found| found.is_drift() || found == ReadResult::UnderOtherConfig);
     if !has_cause && !must_record {
-        proposal = no_change(&prior);
+        provider_plan = no_change(&prior);
     }
     context
         .progress
-        .warn(&work.address, proposal.warnings.clone());
+        .warn(&work.address, provider_plan.warnings.clone());
 
     // A node that was only read, or only planned for `-full`, gets no entry.
     let mut reasons = reasons(work, &task.causes, refreshed);
@@ -232,7 +234,7 @@ async fn plan_declared(
     }
 
     let found = work.found(refreshed.found);
-    let entry = entry(work, task, &prior, proposal, reasons, found);
+    let entry = entry(work, task, &prior, provider_plan, reasons, found);
     Ok(PlannedNode::Entry(Box::new(entry)))
 }
 
@@ -247,21 +249,28 @@ async fn plan_without_refresh(
         return Ok(None);
     };
     let prior = asked.stored(record).await?;
-    let wanted = desired(context, work, &task.config);
+    let desired_config = desired(context, work, &task.config);
 
     // An error may come from outdated values, so it counts only after the refresh.
-    let proposal = match asked.propose(&prior, false, wanted).await {
-        Ok(proposal) if proposal.action == Action::NoOp => proposal,
-        Err(problem) if problem.is_lost() => return Err(problem),
+    let provider_plan = match asked.propose(&prior, false, desired_config).await {
+        Ok(provider_plan) if provider_plan.action == Action::NoOp => provider_plan,
+        Err(plugin_error) if plugin_error.is_lost() => return Err(plugin_error),
         Ok(_) | Err(_) => return Ok(None),
     };
     context
         .progress
-        .warn(&work.address, proposal.warnings.clone());
+        .warn(&work.address, provider_plan.warnings.clone());
 
     let mut reasons = task.causes.clone();
     reasons.push(Reason::MatchesTfstate);
-    Ok(Some(entry(work, task, &prior, proposal, reasons, None)))
+    Ok(Some(entry(
+        work,
+        task,
+        &prior,
+        provider_plan,
+        reasons,
+        None,
+    )))
 }
 
 /// Plans the delete of a record. If its object is gone already, the record is only forgotten.
@@ -279,7 +288,7 @@ async fn plan_delete(
 
     let gone = prior.data.is_null();
     let before = Arc::new(prior.data.clone());
-    let proposal = if gone {
+    let provider_plan = if gone {
         ProviderPlan {
             action: Action::Forget,
             ..no_change(&prior)
@@ -289,10 +298,10 @@ async fn plan_delete(
     };
     context
         .progress
-        .warn(&work.address, proposal.warnings.clone());
+        .warn(&work.address, provider_plan.warnings.clone());
 
     Ok(PlannedNode::Entry(Box::new(Entry {
-        action: proposal.action,
+        action: provider_plan.action,
         before: (!gone).then(|| Arc::clone(&before)),
         after: None,
         reasons,
@@ -303,7 +312,7 @@ async fn plan_delete(
         planned_state: Box::new(PlannedState {
             prior: before,
             private: prior.private.into(),
-            planned_private: proposal.private.into(),
+            planned_private: provider_plan.private.into(),
             schema_version: work.typed.schema.version,
             ..PlannedState::default()
         }),
@@ -326,13 +335,19 @@ async fn read_only(
     if let Some(config) = config
         && !prior.found().is_some_and(ReadResult::is_drift)
     {
-        let wanted = desired(context, work, config);
-        proposed = asked.propose(&prior.object, false, wanted).await.map(Some);
+        let desired_config = desired(context, work, config);
+        proposed = asked
+            .propose(&prior.object, false, desired_config)
+            .await
+            .map(Some);
     }
 
-    let proposal = proposed.as_ref().ok().and_then(Option::as_ref);
-    prior.record(context, work, proposal, refreshed).await?;
-    refreshed.plans_change = proposed?.is_some_and(|proposal| proposal.action != Action::NoOp);
+    let provider_plan = proposed.as_ref().ok().and_then(Option::as_ref);
+    prior
+        .record(context, work, provider_plan, refreshed)
+        .await?;
+    refreshed.plans_change =
+        proposed?.is_some_and(|provider_plan| provider_plan.action != Action::NoOp);
 
     Ok(PlannedNode::Same {
         reasons: Vec::new(),
@@ -359,12 +374,12 @@ async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data
 /// known; a new resource is then planned from the schema alone.
 fn without_plugin(
     work: &PlanWork,
-    problem: PluginError,
+    plugin_error: PluginError,
     refreshed: &mut Refreshed,
     spelling: &Spelling,
 ) -> Result<PlannedNode, RunError> {
     let provider = work.goal.provider();
-    let mut error = not_ready(&provider.key, problem, spelling);
+    let mut error = not_ready(&provider.key, plugin_error, spelling);
     if !provider.is_known() {
         for diagnostic in &mut error.diagnostics {
             diagnostic.detail = "  its configuration is known only after other changes of this \
@@ -388,19 +403,19 @@ fn without_plugin(
     ));
 
     let block = &work.typed.schema.block;
-    let proposal = ProviderPlan {
+    let provider_plan = ProviderPlan {
         action: Action::Create,
         planned: proposed_new(block, &Data::Unknown, &task.config),
         ..no_change(&Object::default())
     };
     let reasons = task.causes.clone();
-    let entry = entry(work, task, &Object::default(), proposal, reasons, None);
+    let entry = entry(work, task, &Object::default(), provider_plan, reasons, None);
     Ok(PlannedNode::Entry(Box::new(entry)))
 }
 
 /// Adds the node's address to a provider's errors. Warnings are emitted at once.
-fn error_of(context: &NodeContext, work: &PlanWork, problem: PluginError) -> RunError {
-    let (errors, warnings): (Vec<_>, Vec<_>) = problem
+fn error_of(context: &NodeContext, work: &PlanWork, plugin_error: PluginError) -> RunError {
+    let (errors, warnings): (Vec<_>, Vec<_>) = plugin_error
         .diagnostics()
         .into_iter()
         .partition(|it| it.severity == Severity::Error);
@@ -517,7 +532,7 @@ fn entry(
     work: &PlanWork,
     task: &VisitTask,
     prior: &Object,
-    proposal: ProviderPlan,
+    provider_plan: ProviderPlan,
     mut reasons: Vec<Reason>,
     found: Option<ReadResult>,
 ) -> Entry {
@@ -528,11 +543,13 @@ fn entry(
             record,
             &task.config,
             &prior.data,
-            &proposal.planned,
+            &provider_plan.planned,
         ));
     }
-    if !proposal.requires_replace.is_empty() {
-        reasons.push(Reason::RequiresReplace(proposal.requires_replace.clone()));
+    if !provider_plan.requires_replace.is_empty() {
+        reasons.push(Reason::RequiresReplace(
+            provider_plan.requires_replace.clone(),
+        ));
     }
 
     let block = &work.typed.schema.block;
@@ -544,17 +561,17 @@ fn entry(
     };
 
     let before = (!prior.data.is_null()).then(|| Arc::new(prior.data.clone()));
-    let planned = Arc::new(proposal.planned);
+    let planned = Arc::new(provider_plan.planned);
     let gone = record.is_some() && prior.data.is_null();
     let drifted_earlier = record.is_some_and(|record| record.is_marked());
 
     Entry {
-        action: proposal.action,
+        action: provider_plan.action,
         before: before.clone(),
         after: Some(Arc::clone(&planned)),
         reasons,
         extras: SparseBox::from(ChangeExtras {
-            requires_replace: proposal.requires_replace,
+            requires_replace: provider_plan.requires_replace,
             write_only_set,
             ..ChangeExtras::default()
         }),
@@ -565,7 +582,7 @@ fn entry(
             prior: before.unwrap_or_default(),
             planned,
             private: prior.private.as_slice().into(),
-            planned_private: proposal.private.into(),
+            planned_private: provider_plan.private.into(),
             schema_version: work.typed.schema.version,
             tainted,
             config_hash: task.hash.as_deref().map(Box::from),

@@ -31,7 +31,7 @@ impl StoredDifferences {
         let (mut lines, mut configured) = (Vec::new(), Vec::new());
         for path in paths {
             let values = (simple(config, path), simple(stored, path));
-            let (Some((wanted, shown)), Some((_, stored))) = values else {
+            let (Some((desired_config, shown)), Some((_, stored))) = values else {
                 continue;
             };
             let masked = secrets.mask(&shown);
@@ -40,7 +40,7 @@ impl StoredDifferences {
                 secrets.mask(&stored)
             ));
             if masked == shown {
-                configured.push((path.to_string(), wanted.clone()));
+                configured.push((path.to_string(), desired_config.clone()));
             }
         }
         Self {

@@ -42,7 +42,7 @@ use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
 use carried::SelectedWrites;
 use mark_for_refresh::{Neighbours, loses_object};
-use node_task::{NodeTask, take_jobs};
+use node_task::{NodeTask, take_tasks};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
@@ -50,7 +50,7 @@ use pravo_model::{
 };
 use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
-use pravo_plan::{Plan, uses};
+use pravo_plan::{Plan, usage};
 use pravo_store::{ApplyIntent, Records, Versioned};
 use side_effects::SideEffects;
 use std::collections::{BTreeMap, HashMap};
@@ -204,7 +204,7 @@ async fn apply_part(
         forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
-        jobs: take_jobs(&mut plan),
+        tasks: take_tasks(&mut plan),
         plan,
         unused,
         is_saved,
@@ -250,7 +250,7 @@ struct ApplyRun<'a> {
     writes: SelectedWrites,
     /// True once the moves among them are written.
     has_moved: bool,
-    jobs: Vec<NodeTask>,
+    tasks: Vec<NodeTask>,
     /// The number of finished jobs.
     finished: usize,
     txn: TransactionId,
@@ -351,10 +351,10 @@ impl ApplyRun<'_> {
                 self.give_records_to_jobs(&stored);
             }
             if self.changes().any(loses_object) {
-                self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &stored);
+                self.neighbours = Neighbours::find(&self.context.graph, &self.tasks, &stored);
             }
             if !self.plan.is_destroy() || !self.plan.seen.is_whole {
-                self.side_effects = SideEffects::find(&self.context.graph, &self.jobs, &stored);
+                self.side_effects = SideEffects::find(&self.context.graph, &self.tasks, &stored);
             }
             self.confirm_moves_and_imports().await?;
             if self.is_last {
@@ -380,7 +380,11 @@ impl ApplyRun<'_> {
     /// Gives each job its record. A record that changes also learns what its object uses
     /// indirectly.
     fn give_records_to_jobs(&mut self, records: &Records) {
-        for target in self.jobs.iter_mut().filter_map(|job| job.target.as_mut()) {
+        for target in self
+            .tasks
+            .iter_mut()
+            .filter_map(|task| task.target.as_mut())
+        {
             let Some(stored) = records.get(&target.change.address) else {
                 continue;
             };
@@ -395,7 +399,7 @@ impl ApplyRun<'_> {
 
             if target.change.is_change() {
                 let used =
-                    uses::through_records(stored.used(), |node| Some(&records.get(node)?.value));
+                    usage::through_records(stored.used(), |node| Some(&records.get(node)?.value));
                 record.value.add_uses(used.into_iter().cloned());
             }
             target.record = Some(Box::new(record));
@@ -411,7 +415,7 @@ impl ApplyRun<'_> {
         let mut errors = Vec::new();
         let mut has_postponed = false;
 
-        for report in self.jobs.iter().filter_map(|job| job.report.as_ref()) {
+        for report in self.tasks.iter().filter_map(|task| task.report.as_ref()) {
             applied.added += usize::from(report.added);
             applied.changed += usize::from(report.changed);
             applied.destroyed += usize::from(report.destroyed) + report.cleared;
@@ -520,16 +524,16 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes whose changes were applied, with their revisions.
     fn applied_revisions(&self) -> BTreeMap<Address, Revision> {
-        let revision_of = |job: &NodeTask| {
-            let report = job.report.as_ref().filter(|report| report.is_done())?;
+        let revision_of = |task: &NodeTask| {
+            let report = task.report.as_ref().filter(|report| report.is_done())?;
             let revision = report
                 .written
                 .as_ref()
-                .or_else(|| self.plan.expects.get(&job.address))?;
-            Some((job.address.clone(), revision.clone()))
+                .or_else(|| self.plan.expects.get(&task.address))?;
+            Some((task.address.clone(), revision.clone()))
         };
 
-        self.jobs
+        self.tasks
             .iter()
             .filter_map(revision_of)
             .chain(self.unused.clone())
@@ -543,10 +547,10 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes whose changes failed or wait for a later apply.
     fn unapplied(&self) -> impl Iterator<Item = &Address> {
-        self.jobs
+        self.tasks
             .iter()
-            .filter(|job| !job.is_done())
-            .map(|job| &job.address)
+            .filter(|task| !task.is_done())
+            .map(|task| &task.address)
             .chain(&self.later)
     }
 }

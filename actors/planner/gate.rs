@@ -123,8 +123,8 @@ impl DestroyGate {
     /// Only a destroy goes ahead with such a specification.
     fn unread_protection(&self, record: &Record, cause: DestroyCause) -> Option<&str> {
         let unread = self.graph.unread_protection.as_ref()?;
-        let may_apply =
-            cause == DestroyCause::Destroy && (unread.is_broken || self.graph.open.keeps(record));
+        let may_apply = cause == DestroyCause::Destroy
+            && (unread.is_broken || self.graph.undecided.keeps(record));
         may_apply.then_some(unread.place.as_str())
     }
 
@@ -246,7 +246,7 @@ impl DestroyGate {
         };
         self.graph
             .syntax_at(&record.addr)
-            .advice(problem, &self.graph.spelling.commands)
+            .advice(problem, &self.graph.spelling.command_hints)
     }
 }
 
@@ -306,7 +306,7 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, refusal: &Destroy
     let syntax = graph.syntax_at(address);
     match refusal {
         DestroyRefusal::Protected => {
-            syntax.advice(Problem::ProtectedDestroy, &graph.spelling.commands)
+            syntax.advice(Problem::ProtectedDestroy, &graph.spelling.command_hints)
         }
         DestroyRefusal::Named(other) => format!(
             "move the record with {} if it belongs to {}; otherwise remove the {} that names {}",

@@ -3,7 +3,7 @@
 mod by_index;
 
 use crate::graph::ResourceGraph;
-use crate::graph::open::Deciders;
+use crate::graph::undecided::Deciders;
 use crate::node::plan::{Entry, PlannedNode, WorkReport};
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
@@ -127,7 +127,7 @@ impl PlanResults {
     /// record uses.
     pub(super) fn hold_undeclared(&mut self, graph: &ResourceGraph) {
         let kept = self.records.undeclared();
-        let kept = kept.filter(|record| graph.open.keeps(record));
+        let kept = kept.filter(|record| graph.undecided.keeps(record));
         self.held.extend(kept.map(|record| record.addr.clone()));
         let mut users: Vec<Address> = self.held.iter().cloned().collect();
         if users.is_empty() {

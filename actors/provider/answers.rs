@@ -34,11 +34,11 @@ impl SharedAnswers {
     /// Returns the answer to a question. `read` is awaited only if no equal question came before.
     pub(crate) async fn get(
         &self,
-        question: ReadKey,
+        read_key: ReadKey,
         config: &Data,
         read: impl Future<Output = Answer>,
     ) -> Answer {
-        let asked = self.entry(question, config);
+        let asked = self.entry(read_key, config);
 
         // The hash leaves out ignored and write-only values, and the provider still sees those.
         if asked.config != *config {
@@ -47,9 +47,9 @@ impl SharedAnswers {
         asked.answer.get_or_init(|| read).await.clone()
     }
 
-    fn entry(&self, question: ReadKey, config: &Data) -> Arc<Asked> {
+    fn entry(&self, read_key: ReadKey, config: &Data) -> Arc<Asked> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let asked = all.entry(question).or_insert_with(|| {
+        let asked = all.entry(read_key).or_insert_with(|| {
             Arc::new(Asked {
                 config: config.clone(),
                 answer: OnceCell::new(),

@@ -79,7 +79,7 @@ impl Providers {
         }
         let ephemerals = &self.graph.ephemerals;
         let is_ephemeral =
-            |at: &usize| matches!(ephemerals.list[*at].what, EphemeralKind::Ephemeral(..));
+            |at: &usize| matches!(ephemerals.list[*at].kind, EphemeralKind::Ephemeral(..));
         let read = ephemerals.of(EphemeralReader::Instance(&now.key));
         // An actor that has served functions has a real plugin.
         let one = if pravo_model::mock::is_mock(&now.key) {
@@ -157,7 +157,8 @@ impl Providers {
         source: &str,
         call: CallFunction,
     ) -> Result<Data, CallError> {
-        let unstarted = |problem: PluginError| CallError::Diagnostics(problem.diagnostics());
+        let unstarted =
+            |plugin_error: PluginError| CallError::Diagnostics(plugin_error.diagnostics());
         let first = self.any(source).await.map_err(unstarted)?;
         let result = first.call(call.clone()).await;
         if !result.as_ref().is_err_and(CallError::is_outcome_unknown) {

@@ -2,8 +2,8 @@
 
 use crate::evaluator::state::{ConfiguredResource, EvalState, PlanInput};
 use crate::graph::ResourceGraph;
-use crate::graph::open::Deciders;
 use crate::graph::skipped::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
+use crate::graph::undecided::Deciders;
 use crate::record_index::RecordIndex;
 use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
@@ -88,11 +88,11 @@ impl SkippedText {
     pub(super) fn follow(
         &self,
         commit: &Name,
-        trace: &ReplayedRecord,
+        replayed_record: &ReplayedRecord,
         record: Option<&Record>,
     ) -> ReplayedRecord {
-        let mut next = self.apply_to(trace);
-        if next.differs_from(trace) || next.outcome != trace.outcome {
+        let mut next = self.apply_to(replayed_record);
+        if next.differs_from(replayed_record) || next.outcome != replayed_record.outcome {
             next.commit = commit.clone();
         }
         let is_absent =
@@ -115,39 +115,49 @@ impl SkippedText {
     }
 
     /// Applies the moves, removals and protections of this text to a record.
-    pub(super) fn apply_to(&self, trace: &ReplayedRecord) -> ReplayedRecord {
-        let mut trace = trace.clone();
-        if trace.has_ended() {
-            return trace;
+    pub(super) fn apply_to(&self, replayed_record: &ReplayedRecord) -> ReplayedRecord {
+        let mut replayed_record = replayed_record.clone();
+        if replayed_record.has_ended() {
+            return replayed_record;
         }
 
-        let fate = self.undeclared.fate(&trace.address, &trace.type_name);
-        let target = fate.as_ref().map_or(&trace.address, |it| &it.address);
+        let fate = self
+            .undeclared
+            .fate(&replayed_record.address, &replayed_record.type_name);
+        let target = fate
+            .as_ref()
+            .map_or(&replayed_record.address, |it| &it.address);
         let resource = self
             .resources
-            .get(&trace.address)
+            .get(&replayed_record.address)
             .or_else(|| self.resources.get(target))
-            .or_else(|| self.successors.get(&trace.address));
+            .or_else(|| self.successors.get(&replayed_record.address));
 
         if let Some(node) = resource {
-            trace.address = node.address.clone();
-            trace.type_name = node.resource_type.type_name.clone();
-            trace.lifecycle = node.extras.lifecycle.over(trace.lifecycle);
-            if node.imports && trace.outcome == ReplayOutcome::Destroyed {
-                trace.outcome = ReplayOutcome::Supplanted;
+            replayed_record.address = node.address.clone();
+            replayed_record.type_name = node.resource_type.type_name.clone();
+            replayed_record.lifecycle = node.extras.lifecycle.over(replayed_record.lifecycle);
+            if node.imports && replayed_record.outcome == ReplayOutcome::Destroyed {
+                replayed_record.outcome = ReplayOutcome::Supplanted;
             }
         } else if self.open.around(target.as_str()).next().is_some() {
-            trace.address = target.clone();
-        } else if self.former.iter().any(|it| it.may_be(&trace.address)) {
-            trace.outcome = ReplayOutcome::Undecided;
+            replayed_record.address = target.clone();
+        } else if self
+            .former
+            .iter()
+            .any(|it| it.may_be(&replayed_record.address))
+        {
+            replayed_record.outcome = ReplayOutcome::Undecided;
         } else {
-            trace.lifecycle = fate.and_then(|it| it.lifecycle).unwrap_or(trace.lifecycle);
-            if trace.lifecycle.forget {
-                trace.outcome = ReplayOutcome::Forgotten;
-            } else if !trace.lifecycle.prevent_destroy {
-                trace.outcome = ReplayOutcome::Destroyed;
+            replayed_record.lifecycle = fate
+                .and_then(|it| it.lifecycle)
+                .unwrap_or(replayed_record.lifecycle);
+            if replayed_record.lifecycle.forget {
+                replayed_record.outcome = ReplayOutcome::Forgotten;
+            } else if !replayed_record.lifecycle.prevent_destroy {
+                replayed_record.outcome = ReplayOutcome::Destroyed;
             }
         }
-        trace
+        replayed_record
     }
 }

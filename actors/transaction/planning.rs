@@ -172,7 +172,7 @@ async fn check_turn(locker: &Locker, trunk: Option<&TrunkOptions>) -> Result<(),
 /// A record that another command has written since the plan read it calls for a new plan.
 fn stale_if_conflict(error: Error, spelling: &Spelling) -> RunError {
     match error {
-        Error::Conflict { .. } => RunError::stale(false, &[error], &spelling.commands),
+        Error::Conflict { .. } => RunError::stale(false, &[error], &spelling.command_hints),
         other => other.into(),
     }
 }

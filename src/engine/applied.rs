@@ -67,14 +67,14 @@ pub struct SavedProgress {
 
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
-    pub(crate) fn expected(plan: &Plan, commands: &CommandHints) -> Self {
+    pub(crate) fn expected(plan: &Plan, command_hints: &CommandHints) -> Self {
         let imports = plan
             .changes
             .iter()
             .filter_map(pravo_plan::Change::planned_import);
         Self {
             imported: imports.count(),
-            next_command: commands.quote("apply"),
+            next_command: command_hints.quote("apply"),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
             needs_another_apply: !plan.postponed.open.is_empty() && !plan.is_empty(),

@@ -3,7 +3,7 @@
 //! An invocation emits events and reads the files of the root. It can't reach a state, which takes
 //! a `Storage`, or evaluate the root, which takes a `Context`.
 
-mod commands;
+mod command_hints;
 mod events;
 mod files;
 mod host;

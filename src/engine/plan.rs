@@ -221,7 +221,7 @@ impl Planned {
             is_empty: plan.is_empty(),
             saved: None,
         });
-        let expected = Applied::expected(&plan, &self.context.commands());
+        let expected = Applied::expected(&plan, &self.context.command_hints());
         let open = (!plan.postponed.open.is_empty()).then(|| plan.postponed.open.join("; "));
 
         // Only the policies of a further round need the changes, which the apply takes.

@@ -7,9 +7,9 @@
 //! older jobs that this one has come.
 
 mod apply;
+mod connection;
 mod former_readers;
 mod handover;
-mod link;
 mod marks;
 mod preview;
 mod reasons;
@@ -29,7 +29,7 @@ use crate::parallel::{self, AttemptOutcome};
 use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::search::{self, Candidate, relative};
-use link::RootConnection;
+use connection::RootConnection;
 use pravo_model::Event;
 use pravo_terraform::Assignment;
 use std::collections::BTreeSet;
@@ -195,9 +195,9 @@ impl Member {
         }
     }
 
-    fn linked(&self, link: &Arc<RootConnection>) -> Project {
+    fn linked(&self, connection: &Arc<RootConnection>) -> Project {
         Project {
-            other_roots: Some(link.clone()),
+            other_roots: Some(connection.clone()),
             ..self.project.clone()
         }
     }

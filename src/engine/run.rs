@@ -6,18 +6,18 @@
 //!
 //! Dropping a run ends its providers.
 //!
-//! Read next: `run/start.rs` reads and checks before the actors start, and `actors/session.rs` runs
+//! Read next: `run/pending.rs` reads and checks before the actors start, and `actors/session.rs` runs
 //! them.
 
 mod branch;
 mod checkout;
 mod commits;
 mod late_states;
+mod pending;
 pub(crate) mod policies;
 mod positions;
 mod reads;
 mod skipped;
-mod start;
 
 pub(crate) use checkout::Checkout;
 pub(crate) use skipped::find_history;
@@ -31,6 +31,7 @@ use crate::kind::{OpenedState, StateAccess};
 use crate::retry::{self, AttemptScope};
 use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
+use pending::{PendingRun, StartChecks, carries_writes, locker_for, may_write, writes_later};
 use positions::BlockPositions;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_actors::{
@@ -46,7 +47,6 @@ use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Locker;
 use pravo_store::plans::Baseline;
-use start::{PendingRun, StartChecks, carries_writes, locker_for, may_write, writes_later};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -160,17 +160,17 @@ impl Run {
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let mut start = PendingRun::read(context, specification, opened, options, mode)?;
-        let checked = start.check()?;
+        let mut pending_run = PendingRun::read(context, specification, opened, options, mode)?;
+        let start_checks = pending_run.check()?;
 
         // All checks have passed, so the state may be created now.
-        Self::launch(start, checked, cancel)
+        Self::launch(pending_run, start_checks, cancel)
     }
 
     /// Creates the state if the run writes, and starts the actors.
     fn launch(
-        start: PendingRun<'_>,
-        checked: StartChecks,
+        pending_run: PendingRun<'_>,
+        start_checks: StartChecks,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let PendingRun {
@@ -182,13 +182,13 @@ impl Run {
             spelling,
             has_unfinished_moves,
             ..
-        } = start;
+        } = pending_run;
         let StartChecks {
             installed,
             processes,
             baseline,
             plan_with_moved_records,
-        } = checked;
+        } = start_checks;
 
         let locker = locker_for(context, &specification, &opened, &mut options)?;
         let carries_writes = carries_writes(&specification);
@@ -212,7 +212,7 @@ impl Run {
         };
 
         let (sender, events) = crossbeam_channel::unbounded();
-        let job = SessionInputs {
+        let session_inputs = SessionInputs {
             specification: Box::new(specification),
             locker: locker.clone(),
             loaded,
@@ -223,7 +223,7 @@ impl Run {
             events: sender,
             options: with_project_options(context, options),
         };
-        let session = Arc::new(Session::start(job)?);
+        let session = Arc::new(Session::start(session_inputs)?);
         if !cancel.attach(&session) {
             return Err(Error::failed("cancelled; nothing was changed"));
         }

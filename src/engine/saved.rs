@@ -103,7 +103,7 @@ fn apply_selection(
             &name,
             &why,
             &Spelling {
-                commands: context.commands(),
+                command_hints: context.command_hints(),
                 ..saved.plan.spelling()
             },
         )
@@ -139,7 +139,7 @@ fn apply_selection(
     request.announce(context, &name, saved, &part);
 
     let selected = part.count();
-    let mut applied = expected_of(saved, &part, &context.commands());
+    let mut applied = expected_of(saved, &part, &context.command_hints());
     options.later = Some(part.later);
     let outcome = match run.apply(options, part.plan) {
         Ok(outcome) => outcome,
@@ -326,12 +326,12 @@ fn load_if_edited(context: &Context, saved: &SavedPlanData) -> Option<pravo_spec
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &SavedPlanData, part: &PlanPart, commands: &CommandHints) -> Applied {
+fn expected_of(saved: &SavedPlanData, part: &PlanPart, command_hints: &CommandHints) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),
         needs_another_apply: is_last && !saved.plan.postponed.open.is_empty(),
-        ..Applied::expected(&part.plan, commands)
+        ..Applied::expected(&part.plan, command_hints)
     }
 }
 
@@ -383,7 +383,7 @@ fn selection_error(name: &str, why: &SelectionError, spelling: &Spelling) -> Err
                 format!("the selection is not closed under dependencies; it also needs {missing}"),
                 format!(
                     "  (the smallest closed selection is {} {closed})",
-                    spelling.commands.only()
+                    spelling.command_hints.only()
                 ),
             )
         }

@@ -4,7 +4,7 @@ mod attributes;
 mod check;
 mod copy;
 mod edit;
-mod edited;
+mod edit_target;
 pub(crate) mod exchange;
 mod file;
 mod graph;
@@ -287,6 +287,6 @@ fn no_record(address: &Address, spelling: &Spelling) -> Error {
     Error::failed(format!(
         "the state has no record of {}; run {}",
         spelling.path(address.as_str()),
-        spelling.commands.quote("state list")
+        spelling.command_hints.quote("state list")
     ))
 }

@@ -1,16 +1,16 @@
 //! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
+mod contents;
 pub(crate) mod encrypted;
 mod export;
 mod places;
 mod repeats;
 mod status;
-mod whole;
 
+pub(crate) use contents::TfstateContents;
 pub(crate) use export::{Export, TfstateExtras, export};
 pub(crate) use places::{Declared, LeftOut, places};
 pub(crate) use status::{EarlyComparison, TfstateStatus};
-pub(crate) use whole::TfstateContents;
 
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::{InstanceName, TfstateVersion, module_calls, source};

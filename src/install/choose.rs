@@ -51,21 +51,22 @@ impl Installer<'_> {
         &self,
         source: &Source,
         wanted: &Constraint,
-        answers: &mut SearchResults,
+        search_results: &mut SearchResults,
     ) -> Option<Version> {
         let mut best: Option<Version> = None;
         let mut local = false;
         for method in self.methods(source) {
             // Whoever keeps a provider in such a directory has made it, or wants no other.
             if self.config.implied && local && method.location == PluginSource::Registry {
-                answers.looked.push(format!(
+                search_results.looked.push(format!(
                     "{}: not asked, since a directory has the provider",
                     name(method, source)
                 ));
                 continue;
             }
             let location = name(method, source);
-            let Some(versions) = answers.add(&location, self.versions(method, source)) else {
+            let Some(versions) = search_results.add(&location, self.versions(method, source))
+            else {
                 continue;
             };
             local |= matches!(method.location, PluginSource::Directory(_));
@@ -80,7 +81,7 @@ impl Installer<'_> {
             } else {
                 ""
             };
-            answers.looked.push(if texts.is_empty() {
+            search_results.looked.push(if texts.is_empty() {
                 format!("{location}: has no version for {}", self.platform)
             } else {
                 format!("{location}: only {}{more}", texts.join(", "))
@@ -98,11 +99,11 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        answers: &mut SearchResults,
+        search_results: &mut SearchResults,
     ) -> Option<(String, PluginOrigin, PackageLocation)> {
         self.methods(source).find_map(|method| {
             let location = name(method, source);
-            let found = answers.add(&location, self.package_at(method, source, version))?;
+            let found = search_results.add(&location, self.package_at(method, source, version))?;
             let taken = match method.location {
                 PluginSource::Registry => PluginOrigin::Registry,
                 _ => PluginOrigin::Mirror,
@@ -194,7 +195,7 @@ impl Installer<'_> {
             http_client,
             &source.host,
             base,
-            self.enforced(),
+            self.signature_policy(),
             &self.platform,
         ))
     }

@@ -35,10 +35,10 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: PackageLocation,
+        location: PackageLocation,
         locked: &BTreeSet<String>,
     ) -> Result<BTreeSet<String>, InstallError> {
-        self.unpack(source, version, found, Some(locked))
+        self.unpack(source, version, location, Some(locked))
     }
 
     /// Returns the checksums of a package, once they fit what its source says. It installs nothing.
@@ -46,9 +46,9 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: PackageLocation,
+        location: PackageLocation,
     ) -> Result<BTreeSet<String>, InstallError> {
-        self.unpack(source, version, found, None)
+        self.unpack(source, version, location, None)
     }
 
     /// Returns the checksums of a package. Given the locked checksums, it also installs it.
@@ -56,10 +56,10 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: PackageLocation,
+        location: PackageLocation,
         locked: Option<&BTreeSet<String>>,
     ) -> Result<BTreeSet<String>, InstallError> {
-        let (mut archive, offer) = match found {
+        let (mut archive, remote_archive) = match location {
             PackageLocation::Ready(directory) => {
                 let sums = BTreeSet::from([self.checksum(&directory)?]);
                 if let Some(locked) = locked {
@@ -71,12 +71,15 @@ impl Installer<'_> {
                 let file = File::open(path)?;
                 (Archive::new(file, None)?, None)
             }
-            PackageLocation::Server(offer) => {
-                (self.download(source, version, &offer)?, Some(offer))
-            }
+            PackageLocation::Server(remote_archive) => (
+                self.download(source, version, &remote_archive)?,
+                Some(remote_archive),
+            ),
         };
         let size = archive.file.metadata()?.len();
-        if let Some(stated) = offer.as_ref().and_then(|offer| offer.size)
+        if let Some(stated) = remote_archive
+            .as_ref()
+            .and_then(|remote_archive| remote_archive.size)
             && stated != size
         {
             return Err(InstallError::ChecksumMismatch(format!(
@@ -89,11 +92,11 @@ impl Installer<'_> {
         let package = archive::unpack(&mut archive.file, staging.path(), &source.kind)?;
         let mine = [archive.sum, package.unpacked];
         let sums: BTreeSet<String> = mine.iter().cloned().chain([package.packed]).collect();
-        if let Some(offer) = &offer
-            && !offer.wanted.is_empty()
-            && offer.wanted.is_disjoint(&sums)
+        if let Some(remote_archive) = &remote_archive
+            && !remote_archive.wanted.is_empty()
+            && remote_archive.wanted.is_disjoint(&sums)
         {
-            return Err(InstallError::ChecksumMismatch(altered(offer)));
+            return Err(InstallError::ChecksumMismatch(altered(remote_archive)));
         }
         if let Some(locked) = locked {
             self.check_locked(locked, &sums)?;
@@ -104,7 +107,9 @@ impl Installer<'_> {
         if let Some(path) = archive.left {
             fs::remove_file(path)?;
         }
-        let known = offer.map(|offer| offer.known).unwrap_or_default();
+        let known = remote_archive
+            .map(|remote_archive| remote_archive.known)
+            .unwrap_or_default();
         Ok(known.into_iter().chain(mine).collect())
     }
 
@@ -122,7 +127,7 @@ impl Installer<'_> {
             "the package has none of the checksums in {file}. Either it was changed, or the file \
              was written on another kind of machine from a mirror: if you trust the package, \
              remove the provider's block from {file} and run {} again",
-            self.options.plugins.commands.quote("init")
+            self.options.plugins.command_hints.quote("init")
         )))
     }
 
@@ -131,7 +136,7 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        offer: &RemoteArchive,
+        remote_archive: &RemoteArchive,
     ) -> Result<Archive, InstallError> {
         let plugin_dir = self.plugin_dir()?;
         let http_client = self.http_client().map_err(InstallError::unavailable)?;
@@ -144,9 +149,18 @@ impl Installer<'_> {
                     total,
                 });
             };
-            http_client.download(&offer.address, offer.credential_scope, file, &mut progress)
+            http_client.download(
+                &remote_archive.address,
+                remote_archive.credential_scope,
+                file,
+                &mut progress,
+            )
         };
-        let Some(wanted) = offer.wanted.iter().find(|sum| sum.starts_with("zh:")) else {
+        let Some(wanted) = remote_archive
+            .wanted
+            .iter()
+            .find(|sum| sum.starts_with("zh:"))
+        else {
             let mut file = plugin_dir.scratch()?;
             read(&mut file)?;
             return Ok(Archive::new(file, None)?);
@@ -167,15 +181,15 @@ impl Installer<'_> {
             return Ok(archive);
         }
         fs::remove_file(path)?;
-        Err(InstallError::ChecksumMismatch(altered(offer)))
+        Err(InstallError::ChecksumMismatch(altered(remote_archive)))
     }
 }
 
 /// Returns the message for an archive with a wrong checksum.
-fn altered(offer: &RemoteArchive) -> String {
+fn altered(remote_archive: &RemoteArchive) -> String {
     format!(
         "{} has the wrong checksum: it was changed or damaged on its way; \
          nothing was installed. Try again, or report this to the server's operator",
-        shown(&offer.address)
+        shown(&remote_archive.address)
     )
 }

@@ -49,7 +49,7 @@ pub struct RequestError {
     pub(crate) status: Option<u16>,
     /// The problem, as the end of a sentence that begins with the URL.
     problem: String,
-    again: Retryable,
+    retryable: Retryable,
 }
 
 /// Says if a request is worth retrying.
@@ -70,7 +70,7 @@ impl RequestError {
             address: shown(url),
             status: None,
             problem: problem.into(),
-            again: Retryable::Never,
+            retryable: Retryable::Never,
         }
     }
 
@@ -80,7 +80,7 @@ impl RequestError {
             address: format!("{address:?}"),
             status: None,
             problem: problem.into(),
-            again: Retryable::Never,
+            retryable: Retryable::Never,
         }
     }
 
@@ -91,7 +91,7 @@ impl RequestError {
 
     fn broken(url: &Url, error: &(dyn Error + 'static)) -> Self {
         Self {
-            again: Retryable::Broken,
+            retryable: Retryable::Broken,
             ..Self::new(url, format!("can't be read: {}", innermost(error)))
         }
     }
@@ -227,7 +227,7 @@ impl<'a> HttpClient<'a> {
         loop {
             match read() {
                 Ok(found) => return Ok(found),
-                Err(fault) => self.wait(&mut retries, fault)?,
+                Err(request_error) => self.wait(&mut retries, request_error)?,
             }
         }
     }
@@ -246,13 +246,14 @@ impl<'a> HttpClient<'a> {
             let failed =
                 |error: io::Error| RequestError::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
-            let Err(fault) = self.piece(url, credential_scope, file, before, progress) else {
+            let Err(request_error) = self.piece(url, credential_scope, file, before, progress)
+            else {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
                 retries = RetryBudget::default();
             }
-            self.wait(&mut retries, fault)?;
+            self.wait(&mut retries, request_error)?;
         }
     }
 
@@ -273,11 +274,14 @@ impl<'a> HttpClient<'a> {
             headers.insert(RANGE, range);
         }
         let (url, mut response) = match self.open(url, credential_scope, headers) {
-            Err(fault) if fault.status == Some(416) => {
+            Err(request_error) if request_error.status == Some(416) => {
                 // The existing bytes are not the start of the server's file.
                 file.set_len(0).map_err(failed)?;
-                let again = Retryable::Broken;
-                return Err(RequestError { again, ..fault });
+                let retryable = Retryable::Broken;
+                return Err(RequestError {
+                    retryable,
+                    ..request_error
+                });
             }
             other => other?,
         };
@@ -360,23 +364,34 @@ impl<'a> HttpClient<'a> {
     }
 
     /// Waits before the next try, or gives the fault back where there should be none.
-    fn wait(&self, retries: &mut RetryBudget, fault: RequestError) -> Result<(), RequestError> {
+    fn wait(
+        &self,
+        retries: &mut RetryBudget,
+        request_error: RequestError,
+    ) -> Result<(), RequestError> {
         let doubled = self.pause * 2u32.pow(retries.tries.min(TRIES.1));
-        let (tries, pause) = match fault.again {
-            Retryable::Never => return Err(fault),
+        let (tries, pause) = match request_error.retryable {
+            Retryable::Never => return Err(request_error),
             Retryable::Broken => (TRIES.0, doubled),
             Retryable::Busy(asked) => (TRIES.1, asked.unwrap_or(doubled)),
         };
         if pause > LONGEST {
-            let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
-            return Err(RequestError { problem, ..fault });
+            let problem = format!(
+                "{} and asks to wait {} s",
+                request_error.problem,
+                pause.as_secs()
+            );
+            return Err(RequestError {
+                problem,
+                ..request_error
+            });
         }
         if retries.tries >= retries.most.unwrap_or(tries) {
-            return Err(fault);
+            return Err(request_error);
         }
         retries.tries += 1;
         self.emit(Event::Waiting {
-            why: &fault.to_string(),
+            why: &request_error.to_string(),
             pause,
         });
         std::thread::sleep(pause);
@@ -431,7 +446,7 @@ fn refused(
     known: bool,
 ) -> RequestError {
     let status = response.status();
-    let again = match status.as_u16() {
+    let retryable = match status.as_u16() {
         429 | 503 => Retryable::Busy(retry_after(response.headers())),
         408 | 500..=599 => Retryable::Busy(None),
         _ => Retryable::Never,
@@ -461,7 +476,7 @@ fn refused(
         address: shown(url),
         status: Some(status.as_u16()),
         problem: format!("answered {status}{advice}"),
-        again,
+        retryable,
     }
 }
 

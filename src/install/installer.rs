@@ -283,7 +283,7 @@ impl<'a> Installer<'a> {
             source: Box::new(source.clone()),
             version: version.to_string(),
             constraint: constraint.to_owned(),
-            upgrade: plugins.commands.quote("init -upgrade"),
+            upgrade: plugins.command_hints.quote("init -upgrade"),
         })
     }
 
@@ -337,20 +337,20 @@ impl<'a> Installer<'a> {
         wanted: &Constraint,
         fixed: Option<Version>,
     ) -> Result<(PluginOrigin, Locked), InstallError> {
-        let mut answers = SearchResults::default();
+        let mut search_results = SearchResults::default();
         let bundled = bundled(source, wanted, &self.options.plugins);
-        answers.looked.extend(bundled.err());
+        search_results.looked.extend(bundled.err());
         let is_locked = fixed.is_some();
-        let version = fixed.or_else(|| self.newest(source, wanted, &mut answers));
-        let nowhere = |answers: SearchResults| {
-            if answers.missed.is_empty() {
-                InstallError::nowhere(source, &wanted.to_string(), &answers.looked)
+        let version = fixed.or_else(|| self.newest(source, wanted, &mut search_results));
+        let nowhere = |search_results: SearchResults| {
+            if search_results.missed.is_empty() {
+                InstallError::nowhere(source, &wanted.to_string(), &search_results.looked)
             } else {
-                InstallError::unreachable(source, &answers.missed, &answers.looked)
+                InstallError::unreachable(source, &search_results.missed, &search_results.looked)
             }
         };
         let Some(version) = version else {
-            return Err(nowhere(answers));
+            return Err(nowhere(search_results));
         };
         // The checksums that a package of this version has to have one of.
         let before = self.before.get(source);
@@ -369,14 +369,15 @@ impl<'a> Installer<'a> {
         if let Some((taken, sum)) = self.at_hand(source, &version, &locked)? {
             return result(taken, [sum].into());
         }
-        let Some((location, taken, found)) = self.package(source, &version, &mut answers) else {
-            return Err(if is_locked && answers.missed.is_empty() {
-                InstallError::locked_nowhere(source, &version, &answers.looked)
+        let Some((location, taken, found)) = self.package(source, &version, &mut search_results)
+        else {
+            return Err(if is_locked && search_results.missed.is_empty() {
+                InstallError::locked_nowhere(source, &version, &search_results.looked)
             } else {
-                nowhere(answers)
+                nowhere(search_results)
             });
         };
-        for missed in answers.missed {
+        for missed in search_results.missed {
             let instead = format!("{missed}; {source} {version} was taken from {location}");
             self.emit(Event::Warning(&instead));
         }
@@ -498,7 +499,7 @@ impl<'a> Installer<'a> {
                 &path,
                 format!(
                     "it lacks a provider that the root needs; run {} without -lockfile=readonly",
-                    plugins.commands.quote("init")
+                    plugins.command_hints.quote("init")
                 ),
             ));
         }
@@ -507,7 +508,7 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the checks of signatures that the environment enforces.
-    pub(crate) fn enforced(&self) -> SignaturePolicy {
+    pub(crate) fn signature_policy(&self) -> SignaturePolicy {
         let is_set = |wanted: &str| {
             let mut variables = self.options.environment.iter();
             variables.any(|(name, value)| name == wanted && value == "true")

@@ -128,16 +128,16 @@ impl Modules {
     /// Fails if no copy fits both the call and the lock file.
     pub fn find(
         &self,
-        wanted: ModuleRequest<'_>,
-        commands: &CommandHints,
+        module_request: ModuleRequest<'_>,
+        command_hints: &CommandHints,
     ) -> Result<String, InstallError> {
-        let request = Request::parse(wanted)?;
+        let request = Request::parse(module_request)?;
         match self.copy_for(&request) {
             Some(copy) => Ok(copy.dir.clone()),
             None => Err(InstallError::NotFound(format!(
                 "{} is not installed in the version that is asked for; run {}",
                 request.source,
-                commands.quote("init")
+                command_hints.quote("init")
             ))),
         }
     }
@@ -149,9 +149,11 @@ impl Modules {
     pub fn install(
         &mut self,
         installer: &Installer<'_>,
-        wanted: ModuleRequest<'_>,
+        module_request: ModuleRequest<'_>,
     ) -> Result<String, InstallError> {
-        self.install_from(installer, wanted, &|| pravo_provider::find::DEFAULT_HOST)
+        self.install_from(installer, module_request, &|| {
+            pravo_provider::find::DEFAULT_HOST
+        })
     }
 
     /// Returns true if a module of the root comes from a registry. Only those have versions.
@@ -166,12 +168,13 @@ impl Modules {
     pub fn install_from(
         &mut self,
         installer: &Installer<'_>,
-        wanted: ModuleRequest<'_>,
+        module_request: ModuleRequest<'_>,
         registry: DefaultRegistry<'_>,
     ) -> Result<String, InstallError> {
         let request = Request {
-            source: Source::parse_for(wanted.source, registry).map_err(InstallError::Invalid)?,
-            ..Request::parse(wanted)?
+            source: Source::parse_for(module_request.source, registry)
+                .map_err(InstallError::Invalid)?,
+            ..Request::parse(module_request)?
         };
         let upgrades = installer.options.upgrade;
         let locked = self.pin_for(&request).filter(|_| !upgrades).cloned();
@@ -287,7 +290,7 @@ impl Modules {
         if !agree(&pin.hash, &hash) {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
                 "its files differ from those",
-                &installer.options.plugins.commands,
+                &installer.options.plugins.command_hints,
             )));
         }
         pin.hash = hash;
@@ -320,9 +323,9 @@ impl Modules {
 }
 
 impl<'a> Request<'a> {
-    fn parse(wanted: ModuleRequest<'a>) -> Result<Self, InstallError> {
-        let source = Source::parse(wanted.source).map_err(InstallError::Invalid)?;
-        if wanted.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
+    fn parse(module_request: ModuleRequest<'a>) -> Result<Self, InstallError> {
+        let source = Source::parse(module_request.source).map_err(InstallError::Invalid)?;
+        if module_request.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
             return Err(InstallError::Invalid(
                 "only a module from a registry has a version; for git, add ?ref=TAG to the source"
                     .into(),
@@ -330,9 +333,9 @@ impl<'a> Request<'a> {
         }
 
         Ok(Self {
-            key: wanted.key,
+            key: module_request.key,
             source,
-            constraint: Constraint::parse(wanted.version.unwrap_or_default())
+            constraint: Constraint::parse(module_request.version.unwrap_or_default())
                 .map_err(InstallError::Invalid)?,
         })
     }
@@ -365,10 +368,10 @@ fn agree(one: &Option<String>, other: &Option<String>) -> bool {
     one.is_none() || other.is_none() || one == other
 }
 
-fn not_as_locked(what: &str, commands: &CommandHints) -> String {
+fn not_as_locked(what: &str, command_hints: &CommandHints) -> String {
     format!(
         "{what} in {LOCK_FILE}; if you trust the change, run {}",
-        commands.quote("init -upgrade")
+        command_hints.quote("init -upgrade")
     )
 }
 

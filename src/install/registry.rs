@@ -141,7 +141,7 @@ pub(crate) struct Registry<'a> {
     host: String,
     /// The base URL of the service, which ends in a slash.
     base: Url,
-    enforced: SignaturePolicy,
+    signature_policy: SignaturePolicy,
     platform: &'a str,
 }
 
@@ -151,7 +151,7 @@ impl<'a> Registry<'a> {
         http_client: &'a HttpClient<'a>,
         host: &str,
         mut base: Url,
-        enforced: SignaturePolicy,
+        signature_policy: SignaturePolicy,
         platform: &'a str,
     ) -> Self {
         base.set_fragment(None);
@@ -162,7 +162,7 @@ impl<'a> Registry<'a> {
             http_client,
             host: host.to_owned(),
             base,
-            enforced,
+            signature_policy,
             platform,
         }
     }
@@ -228,7 +228,7 @@ impl<'a> Registry<'a> {
             );
             return Err(RequestError::new(&sums_url, problem));
         }
-        let mut offer = RemoteArchive {
+        let mut remote_archive = RemoteArchive {
             address: address_in(&from, &release.download_url)?,
             credential_scope: CredentialScope::None,
             size: None,
@@ -236,10 +236,10 @@ impl<'a> Registry<'a> {
             known: sums.into_values().collect(),
         };
         if let Some(packages) = release.packages.filter(|packages| !packages.is_empty()) {
-            add_packages(&mut offer, self.platform, packages)
+            add_packages(&mut remote_archive, self.platform, packages)
                 .map_err(|problem| RequestError::new(&from, problem))?;
         }
-        Ok(Some(offer))
+        Ok(Some(remote_archive))
     }
 
     /// Checks the signature of the checksums, or warns that the registry has no key for it.
@@ -261,7 +261,7 @@ impl<'a> Registry<'a> {
             if source.host != KEYLESS_HOST {
                 return Err(untrusted(problem));
             }
-            if self.enforced.signatures {
+            if self.signature_policy.signatures {
                 return Err(untrusted(&format!(
                     "{problem}, and {ENFORCE_SIGNATURES} is set"
                 )));
@@ -282,7 +282,7 @@ impl<'a> Registry<'a> {
         signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))?;
         if signature::is_expired(&keys, &signature, sums) {
             let problem = "the key that signed it has expired";
-            if self.enforced.expiration {
+            if self.signature_policy.expiration {
                 return Err(untrusted(&format!(
                     "{problem}, and {ENFORCE_EXPIRATION} is set"
                 )));
@@ -332,25 +332,31 @@ fn is_supported(protocols: Option<&[String]>) -> bool {
 /// Adds the size of this platform's package to an offer, and the checksums of the other platforms.
 /// With those, the lock file also fits a machine that installs from a mirror or a cache.
 fn add_packages(
-    offer: &mut RemoteArchive,
+    remote_archive: &mut RemoteArchive,
     platform: &str,
     mut packages: BTreeMap<String, Package>,
 ) -> Result<(), String> {
     let own = packages.remove(platform);
     let own = own.ok_or_else(|| format!("lists packages, but none for {platform}"))?;
-    if own.hashes.unwrap_or_default().is_disjoint(&offer.wanted) {
+    if own
+        .hashes
+        .unwrap_or_default()
+        .is_disjoint(&remote_archive.wanted)
+    {
         return Err(format!("lists two different checksums for {platform}"));
     }
-    offer.size = own.package_size;
+    remote_archive.size = own.package_size;
     for hashes in packages.into_values().filter_map(|package| package.hashes) {
         // Only for an archive that the checksum file names.
-        if !hashes.is_disjoint(&offer.known) {
+        if !hashes.is_disjoint(&remote_archive.known) {
             let is_h1 = |hash: &String| {
                 let is_base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
                 let digest = hash.strip_prefix("h1:");
                 digest.is_some_and(|digest| digest.chars().all(is_base64))
             };
-            offer.known.extend(hashes.into_iter().filter(is_h1));
+            remote_archive
+                .known
+                .extend(hashes.into_iter().filter(is_h1));
         }
     }
     Ok(())

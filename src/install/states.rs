@@ -73,8 +73,8 @@ pub enum ServerError {
 }
 
 impl From<RequestError> for ServerError {
-    fn from(fault: RequestError) -> Self {
-        Self::Failed(fault.to_string())
+    fn from(request_error: RequestError) -> Self {
+        Self::Failed(request_error.to_string())
     }
 }
 
@@ -110,14 +110,14 @@ impl Client {
 }
 
 /// Returns the error for a status that a call does not expect. `advice` is for a refused login.
-fn unexpected(call: &HttpRequest<'_>, reply: &HttpResponse, advice: &str) -> ServerError {
+fn unexpected(call: &HttpRequest<'_>, response: &HttpResponse, advice: &str) -> ServerError {
     let text = format!(
         "{} answered {} to {}",
         shown(&call.url),
-        reply.status,
+        response.status,
         call.method
     );
-    match reply.status {
+    match response.status {
         401 | 403 => ServerError::Denied(format!("{text}; {advice}")),
         _ => ServerError::Failed(text),
     }

@@ -15,7 +15,7 @@
 pub mod address;
 pub mod clock;
 pub mod command;
-mod commands;
+mod command_hints;
 pub mod cycle;
 pub mod data;
 pub mod diagnostic;
@@ -46,7 +46,7 @@ pub mod transaction;
 
 pub use address::{Address, Groups, Step};
 pub use clock::ClockAndRng;
-pub use commands::CommandHints;
+pub use command_hints::CommandHints;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
 pub use event::{CallEvent, Event, Operation};

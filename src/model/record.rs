@@ -5,14 +5,14 @@ mod carried;
 mod moves;
 mod packed;
 mod provider;
-mod rare;
+mod sparse_box;
 
 pub use attributes::{Attributes, PrivateData};
 pub use carried::{CarriedRefresh, CarriedWrites};
 pub use moves::{MoveBatch, MoveHistory, PendingMove};
 pub use packed::PackedRecords;
 pub use provider::{ProviderConfig, SecretOrigins};
-pub use rare::{SharedDefault, SparseBox};
+pub use sparse_box::{SharedDefault, SparseBox};
 
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};

@@ -1,13 +1,13 @@
 //! Provider schemas: types, attributes, blocks and functions.
 
 mod locate;
-mod members;
+mod object;
 mod sensitive;
 
 pub use sensitive::sensitive;
 
 pub use locate::AttributePathError;
-pub use members::ObjectSchema;
+pub use object::ObjectSchema;
 
 use crate::Mode;
 use serde::{Deserialize, Serialize};
@@ -220,7 +220,7 @@ impl Block {
     /// A repeated block with a dynamic attribute is dynamic itself, because its elements may have
     /// different types.
     pub fn implied_type(&self) -> Type {
-        self.members().implied_type()
+        self.object_schema().implied_type()
     }
 }
 

@@ -20,7 +20,7 @@ pub struct Spelling {
     /// The name that the root gives each provider instance, by its key in records.
     pub providers: BTreeMap<String, String>,
     /// The flags for the commands that messages suggest.
-    pub commands: CommandHints,
+    pub command_hints: CommandHints,
 }
 
 impl Spelling {

@@ -153,7 +153,7 @@ impl Syntax {
     }
 
     /// Returns the way out of a problem.
-    pub fn advice(self, problem: Problem, commands: &CommandHints) -> String {
+    pub fn advice(self, problem: Problem, command_hints: &CommandHints) -> String {
         let text = match (self, problem) {
             (Self::Cue, Problem::ProtectedDestroy) => {
                 "set $lifecycle: prevent_destroy: false first to allow destroying it"
@@ -163,7 +163,7 @@ impl Syntax {
                     "if it has a new name, give that to its record with {}\n  to destroy it, put \
                      the resource back with $lifecycle: prevent_destroy: false, apply, then remove \
                      it",
-                    commands.quote("state mv")
+                    command_hints.quote("state mv")
                 );
             }
             (Self::Cue, Problem::ProtectedReplacement) => {

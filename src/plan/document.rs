@@ -134,13 +134,13 @@ pub struct PlanSummary {
 }
 
 /// Returns the document as JSON, with its sensitive values.
-pub fn document(plan: &Plan, shown: EntryFilter) -> Value {
-    json!(Document::new(plan, shown, SecretHandling::Kept))
+pub fn document(plan: &Plan, entry_filter: EntryFilter) -> Value {
+    json!(Document::new(plan, entry_filter, SecretHandling::Kept))
 }
 
 impl<'a> Document<'a> {
     /// Describes a plan.
-    pub fn new(plan: &'a Plan, shown: EntryFilter, secrets: SecretHandling) -> Self {
+    pub fn new(plan: &'a Plan, entry_filter: EntryFilter, secrets: SecretHandling) -> Self {
         let header = &plan.header;
         let outputs = plan
             .outputs
@@ -164,7 +164,7 @@ impl<'a> Document<'a> {
             refresh: &header.refresh,
             partial: plan.summary.left_out > 0,
             providers: &plan.providers,
-            changes: entries(plan, shown, secrets),
+            changes: entries(plan, entry_filter, secrets),
             outputs: outputs.collect(),
             policies: policy_changes(plan),
             summary: summary(&plan.summary),
@@ -174,7 +174,7 @@ impl<'a> Document<'a> {
 }
 
 /// Lists the declared nodes in their order, then the removed ones, then the ephemeral ones.
-fn entries(plan: &Plan, shown: EntryFilter, secrets: SecretHandling) -> Vec<Entry<'_>> {
+fn entries(plan: &Plan, entry_filter: EntryFilter, secrets: SecretHandling) -> Vec<Entry<'_>> {
     let changes: HashMap<&Address, &Change> =
         plan.changes.iter().map(|it| (&it.address, it)).collect();
     let spelling = &plan.spelling();
@@ -186,7 +186,7 @@ fn entries(plan: &Plan, shown: EntryFilter, secrets: SecretHandling) -> Vec<Entr
         if let Some(change) = changes.get(address) {
             entries.extend(Entry::with_deposed(change, spelling, secrets));
         } else if let Some(node) = left_alone.get(address)
-            && (shown == EntryFilter::WithSkipped || !node.skipped)
+            && (entry_filter == EntryFilter::WithSkipped || !node.skipped)
         {
             entries.push(Entry::left_alone(node, spelling));
         }

@@ -27,7 +27,7 @@ pub mod reason;
 pub mod saved;
 pub mod stale;
 pub mod triggers;
-pub mod uses;
+pub mod usage;
 pub mod written;
 
 pub use change::{Action, Change, ChangeExtras, ReadKind, ReplaceOrder};

@@ -13,7 +13,7 @@ mod groups;
 mod outages;
 mod steps;
 mod successors;
-mod through;
+mod transitive;
 
 pub use outages::Outage;
 pub use steps::{Step, StepKind, StepOrder, Task, apply_order};

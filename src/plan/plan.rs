@@ -1,9 +1,9 @@
 //! The plan: everything that a run has decided to do.
 
 mod authors;
-mod seen;
+mod observed_jobs;
 
-pub use seen::ObservedJobs;
+pub use observed_jobs::ObservedJobs;
 
 use crate::outputs::OutputChanges;
 use crate::reason::Wording;

@@ -17,7 +17,7 @@ use pravo_model::{Data, Entries};
 /// planned value of a data source which can't be read yet.
 pub fn proposed_new(block: &Block, prior: &Data, config: &Data) -> Data {
     let mut proposed = config.clone();
-    inherit(block.members(), prior, &mut proposed);
+    inherit(block.object_schema(), prior, &mut proposed);
     proposed
 }
 
@@ -34,18 +34,18 @@ fn missing_part(whole: &Data) -> &'static Data {
 }
 
 /// Fills the gaps of one configured object, and of the objects inside it.
-fn inherit(members: ObjectSchema<'_>, prior: &Data, object: &mut Data) {
+fn inherit(object_schema: ObjectSchema<'_>, prior: &Data, object: &mut Data) {
     let Data::Map(entries) = object else {
         return;
     };
 
-    for (name, nesting, inner) in members.nested() {
+    for (name, nesting, inner) in object_schema.nested() {
         if let Some(value) = entries.get_mut(name) {
             inherit_each(nesting, inner, inside(prior, name), value);
         }
     }
 
-    for attribute in members.attributes {
+    for attribute in object_schema.attributes {
         let value = entries.entry(&attribute.name);
         let old = inside(prior, &attribute.name);
         if is_left_to_provider(attribute, value) && !was_configured(attribute, old) {
@@ -55,36 +55,36 @@ fn inherit(members: ObjectSchema<'_>, prior: &Data, object: &mut Data) {
 }
 
 /// Lets each object of a block or nested attribute inherit from its counterpart in `prior`.
-fn inherit_each(nesting: Nesting, members: ObjectSchema<'_>, prior: &Data, value: &mut Data) {
+fn inherit_each(nesting: Nesting, object_schema: ObjectSchema<'_>, prior: &Data, value: &mut Data) {
     let no_counterpart = missing_part(prior);
 
     match (nesting, value) {
         (_, value @ Data::Dynamic(..)) => {
             // An inherited value may change the type, which the encoder then works out anew.
             *value = value.untyped().clone();
-            inherit_each(nesting, members, prior, value);
+            inherit_each(nesting, object_schema, prior, value);
         }
-        (Nesting::Single | Nesting::Group, object) => inherit(members, prior, object),
+        (Nesting::Single | Nesting::Group, object) => inherit(object_schema, prior, object),
         (Nesting::Map, Data::Map(objects)) => {
             for (key, object) in objects.iter_mut() {
-                inherit(members, inside(prior, key), object);
+                inherit(object_schema, inside(prior, key), object);
             }
         }
         (Nesting::List, Data::List(objects)) => {
             let mut olds = prior.elements().iter();
             for object in objects {
-                inherit(members, olds.next().unwrap_or(no_counterpart), object);
+                inherit(object_schema, olds.next().unwrap_or(no_counterpart), object);
             }
         }
         (Nesting::Set, Data::List(objects)) => {
-            let olds = sets::counterparts(members, prior.elements(), objects);
+            let olds = sets::counterparts(object_schema, prior.elements(), objects);
             for (object, old) in objects.iter_mut().zip(olds) {
                 // Providers get an unknown element of a set as an object of unknown attributes.
-                if *object == Data::Unknown && members.blocks.is_empty() {
-                    let names = members.attributes.iter().map(|it| it.name.as_str());
+                if *object == Data::Unknown && object_schema.blocks.is_empty() {
+                    let names = object_schema.attributes.iter().map(|it| it.name.as_str());
                     *object = Data::Map(names.map(|it| (it, Data::Unknown)).collect());
                 }
-                inherit(members, old.unwrap_or(no_counterpart), object);
+                inherit(object_schema, old.unwrap_or(no_counterpart), object);
             }
             objects.sort();
         }

@@ -52,7 +52,7 @@ pub struct Options {
     /// The directory in which the checksums of packages are cached.
     pub checksums: Option<PathBuf>,
     /// The flags for the commands that errors suggest.
-    pub commands: CommandHints,
+    pub command_hints: CommandHints,
 }
 
 /// The kind of location in which a plugin was found.
@@ -238,7 +238,7 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
                 source: source.into(),
                 version: locked.version.to_string(),
                 constraint: constraint.to_owned(),
-                upgrade: options.commands.quote("init -upgrade"),
+                upgrade: options.command_hints.quote("init -upgrade"),
             });
         }
         Some(locked) => {
@@ -273,14 +273,14 @@ pub fn on_machine(
     } else {
         (&config.methods[..], &[][..])
     };
-    if let Some(located) = mirrored(source, wanted, before, &options.commands, looked) {
+    if let Some(located) = mirrored(source, wanted, before, &options.command_hints, looked) {
         return Some(located);
     }
     match bundled(source, wanted, options) {
         Ok(located) => return Some(located),
         Err(reason) => looked.push(reason),
     }
-    mirrored(source, wanted, after, &options.commands, looked)
+    mirrored(source, wanted, after, &options.command_hints, looked)
 }
 
 /// Returns the plugin that the user has named explicitly, whatever its version: a reattached one,
@@ -336,10 +336,16 @@ fn chosen(
             looked.push(format!(
                 "{} names {version}, which is not in ./{INSTALLED}; run {}",
                 options.lock_file.name(),
-                options.commands.quote("init")
+                options.command_hints.quote("init")
             ));
             let wanted = Constraint::exactly(version);
-            mirrored(source, &wanted, &config.methods, &options.commands, looked)
+            mirrored(
+                source,
+                &wanted,
+                &config.methods,
+                &options.command_hints,
+                looked,
+            )
         }
     }?;
     let directory = located.path.parent()?.to_owned();
@@ -353,7 +359,7 @@ fn mirrored(
     source: &Source,
     wanted: &Constraint,
     methods: &[Method],
-    commands: &CommandHints,
+    command_hints: &CommandHints,
     looked: &mut Vec<String>,
 ) -> Option<Located> {
     let mut best: Option<(Version, PathBuf)> = None;
@@ -364,7 +370,7 @@ fn mirrored(
                 PluginSource::Unsupported(_) => format!("{location}: is not supported"),
                 _ => format!(
                     "{location}: {} installs plugins from there",
-                    commands.quote("init")
+                    command_hints.quote("init")
                 ),
             });
             continue;

@@ -75,13 +75,15 @@ pub fn normalise(block: &Block, mut value: Data) -> Data {
 }
 
 fn fits_legacy_sdk(nested: &NestedBlock) -> bool {
-    nested.nesting != Nesting::Map && !has_dynamic(nested.block.members())
+    nested.nesting != Nesting::Map && !has_dynamic(nested.block.object_schema())
 }
 
-fn has_dynamic(members: ObjectSchema<'_>) -> bool {
-    let mut kinds = members.attributes.iter().map(|it| &it.kind);
+fn has_dynamic(object_schema: ObjectSchema<'_>) -> bool {
+    let mut kinds = object_schema.attributes.iter().map(|it| &it.kind);
     kinds.any(|it| matches!(it, AttributeKind::Value(kind) if kind.has_dynamic()))
-        || members.nested().any(|(_, _, inner)| has_dynamic(inner))
+        || object_schema
+            .nested()
+            .any(|(_, _, inner)| has_dynamic(inner))
 }
 
 /// Returns what a null or unknown value of a nested block stands for.

@@ -29,7 +29,7 @@ pub struct Package {
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
     lock_file: LockFile,
-    commands: CommandHints,
+    command_hints: CommandHints,
     /// The directory for [`cached_checksum`].
     cache: Option<PathBuf>,
     /// The result of the check, which runs only once.
@@ -43,7 +43,7 @@ impl Package {
             directory,
             hashes,
             lock_file: options.lock_file,
-            commands: options.commands.clone(),
+            command_hints: options.command_hints.clone(),
             cache: options.checksums.clone(),
             checked: OnceLock::new(),
         }
@@ -73,7 +73,7 @@ impl Package {
                 Ok(_) => Err(format!(
                     "the files in {directory} are not those whose checksum {} holds; run {}",
                     self.lock_file.name(),
-                    self.commands.quote("init")
+                    self.command_hints.quote("init")
                 )),
                 Err(error) => Err(format!("the files in {directory} can't be read: {error}")),
             }

@@ -25,7 +25,7 @@ pub struct Access {
     /// The time, by which the end of the log is found.
     pub now: pravo_model::Time,
     /// The flags for the commands that messages suggest.
-    pub commands: pravo_model::CommandHints,
+    pub command_hints: pravo_model::CommandHints,
 }
 
 /// The work on the state's objects that has to be finished.
@@ -112,7 +112,7 @@ impl Keys {
                 backend: state.location().to_string(),
                 problem: format!(
                     "{problem}; an admin has to put the key into {READERS_FILE} and run {}",
-                    access.commands.quote("protect rekey")
+                    access.command_hints.quote("protect rekey")
                 ),
             }
         })?;
@@ -211,7 +211,7 @@ fn verified(bytes: &[u8], access: &Access) -> Result<Keyring, String> {
         return Err(format!(
             "is signed by {signer:?}, which is not an admin in {READERS_FILE}; update the \
              checkout. To remove that admin, another one runs {} before the line is changed",
-            access.commands.quote("protect rekey")
+            access.command_hints.quote("protect rekey")
         ));
     };
     if !admin.has_signed("roster", keyring.get(), &signature) {

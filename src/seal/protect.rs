@@ -143,13 +143,13 @@ fn refuse_unfit(
     match (work, old.map(|old| old.keyring.phase)) {
         (Work::Init, Some(Phase::Sealed | Phase::Rekeying)) => Err(state.unfit(format!(
             "is sealed already; {} changes its readers",
-            access.commands.quote("protect rekey")
+            access.command_hints.quote("protect rekey")
         ))),
         (Work::Rekey | Work::Off, None) => Err(state.unfit("is not sealed")),
         (Work::Rekey, Some(Phase::Sealing | Phase::Unsealing)) => Err(state.unfit(format!(
             "is sealed in part; finish with {} or {}",
-            access.commands.quote("protect init"),
-            access.commands.quote("protect off")
+            access.command_hints.quote("protect init"),
+            access.command_hints.quote("protect off")
         ))),
         _ => Ok(()),
     }

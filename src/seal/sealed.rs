@@ -116,7 +116,7 @@ impl Sealed {
         };
         Some(format!(
             "{problem} let an admin run {}",
-            self.access.commands.quote("protect rekey")
+            self.access.command_hints.quote("protect rekey")
         ))
     }
 
@@ -146,7 +146,7 @@ impl Sealed {
     fn with_advice(&self, problem: &str) -> String {
         let advice = format!(
             "put the newest one back, or let an admin restore a copy with {}",
-            self.access.commands.quote("state push DIR -force")
+            self.access.command_hints.quote("state push DIR -force")
         );
         match self.access.seen {
             Some(_) => format!(
@@ -266,7 +266,7 @@ async fn usable_keys(stored: &State, access: &Access) -> Result<Arc<Keys>, Error
     };
     Err(stored.unfit(format!(
         "is sealed in part; an admin has to finish {}",
-        access.commands.quote(&format!("protect {command}"))
+        access.command_hints.quote(&format!("protect {command}"))
     )))
 }
 

@@ -247,7 +247,7 @@ impl CachedConfig {
 impl Specified for CachedConfig {
     fn spelling(&self) -> Spelling {
         Spelling {
-            commands: self.options.commands.clone(),
+            command_hints: self.options.command_hints.clone(),
             ..self.declared.spelling()
         }
     }

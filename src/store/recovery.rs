@@ -182,23 +182,26 @@ impl State {
     ///
     /// # Errors
     /// Fails if the record can't be read or written.
-    pub async fn put_back(&self, refused: &FailedWrite) -> Result<PutBack, Error> {
-        let stored = self.record(&refused.addr).await?;
-        if is_done(stored.as_ref(), refused.record.as_ref()) {
+    pub async fn put_back(&self, failed_write: &FailedWrite) -> Result<PutBack, Error> {
+        let stored = self.record(&failed_write.addr).await?;
+        if is_done(stored.as_ref(), failed_write.record.as_ref()) {
             return Ok(PutBack::Already);
         }
         let found = stored
             .as_ref()
             .map_or_else(Revision::none, |stored| stored.at());
-        if found.fit(&refused.expects) != RevisionMatch::Same {
+        if found.fit(&failed_write.expects) != RevisionMatch::Same {
             return Ok(PutBack::Moved { found });
         }
-        match (&refused.record, &stored) {
+        match (&failed_write.record, &stored) {
             (Some(record), stored) => {
                 let version = stored.as_ref().map(|stored| &stored.version);
                 self.put_record(record, version).await?;
             }
-            (None, Some(stored)) => self.delete_record(&refused.addr, &stored.version).await?,
+            (None, Some(stored)) => {
+                self.delete_record(&failed_write.addr, &stored.version)
+                    .await?
+            }
             (None, None) => {}
         }
         Ok(PutBack::Done)

@@ -34,7 +34,7 @@ pub trait Host: Send + Sync {
     fn start_directory(&self) -> String;
 
     /// Returns the flags for the commands that errors suggest.
-    fn commands(&self) -> CommandHints {
+    fn command_hints(&self) -> CommandHints {
         CommandHints::default()
     }
 

@@ -238,7 +238,7 @@ impl Program {
                 .invalid(format!("the provider {source} has no {noun} {kind}"))
                 .with_help(format!(
                     "{} searches its types",
-                    self.configuration.host.commands().quote("schema WORD")
+                    self.configuration.host.command_hints().quote("schema WORD")
                 ))
                 .suggesting(
                     kind,

@@ -155,7 +155,7 @@ impl EvalState {
             || self.must_plan(record, config)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
-            || self.graph.open.holds(index)
+            || self.graph.undecided.holds(index)
             || !reach::causes(Some(record), &present, input.drifted.contains(address)).is_empty()
     }
 }

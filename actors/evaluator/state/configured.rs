@@ -44,9 +44,9 @@ impl EvalState {
         let facts = (hash.as_ref().ok_or(&config), has_destroy_commands);
         let digest = hash::sha256_hex(format!("{facts:?}").as_bytes());
 
-        let members = node.typed.schema.block.members();
+        let object_schema = node.typed.schema.block.object_schema();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
-            && matches!(self.recorded(index), Ok(Some(object)) if shows(members, &config, &object));
+            && matches!(self.recorded(index), Ok(Some(object)) if shows(object_schema, &config, &object));
         let configured = ConfiguredResource {
             arguments: Arguments {
                 digest: digest.as_str().into(),
@@ -80,17 +80,20 @@ impl EvalState {
 }
 
 /// Returns true if an object has each configured value, and no other that a user could have set.
-fn shows(members: ObjectSchema<'_>, config: &Data, object: &Data) -> bool {
+fn shows(object_schema: ObjectSchema<'_>, config: &Data, object: &Data) -> bool {
     let values = |name| [config, object].map(|it| it.get(name).unwrap_or(&Data::Null).untyped());
 
-    let has_attributes = members.attributes.iter().all(|it| match values(&it.name) {
-        [Data::Null, found] => it.computed || is_blank(found),
-        [wanted, found] => it.write_only || wanted.means(found),
-    });
+    let has_attributes = object_schema
+        .attributes
+        .iter()
+        .all(|it| match values(&it.name) {
+            [Data::Null, found] => it.computed || is_blank(found),
+            [wanted, found] => it.write_only || wanted.means(found),
+        });
     has_attributes
-        && members.blocks.iter().all(|nested| {
+        && object_schema.blocks.iter().all(|nested| {
             let [wanted, found] = values(&nested.name);
-            let inner = nested.block.members();
+            let inner = nested.block.object_schema();
             match (nested.nesting, wanted, found) {
                 (_, Data::List(wanted), Data::List(found)) if wanted.len() == found.len() => {
                     wanted.iter().zip(found).all(|(a, b)| shows(inner, a, b))

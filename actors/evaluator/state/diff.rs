@@ -23,7 +23,7 @@ impl EvalState {
     /// Like [`EvalState::diff`], for a node whose input digest is up to date.
     pub(super) fn diff_with_known_inputs(&mut self, index: usize) -> NodeDecision {
         // It reads a loop whose instances are unknown, so its configuration would be incomplete.
-        if self.graph.open.holds(index) {
+        if self.graph.undecided.holds(index) {
             return NodeDecision::Held;
         }
         if self.lacks_call(EphemeralReader::Node(index)) {
@@ -403,7 +403,7 @@ impl EvalState {
             let undeclared = self.input.records.of(None, address);
             self.graph.index(address).is_none()
                 && undeclared
-                    .is_some_and(|it| it.mode == Mode::Managed && !self.graph.open.keeps(it))
+                    .is_some_and(|it| it.mode == Mode::Managed && !self.graph.undecided.keeps(it))
         };
         let used = record.iter().flat_map(|record| &record.dependencies);
         let undeclared = self.input.records.undeclared().map(|record| &record.addr);

@@ -77,7 +77,7 @@ impl EvalState {
         }
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
-        let (typed, key) = match &ephemeral.what {
+        let (typed, key) = match &ephemeral.kind {
             EphemeralKind::Variable => return Ok(EphemeralStep::Nothing),
             EphemeralKind::Ephemeral(resource_type, typed) => {
                 (typed, Some(&resource_type.provider_key))
@@ -146,7 +146,7 @@ impl EvalState {
     /// Fills an ephemeral value into the specification.
     pub(crate) fn give(&mut self, index: usize, value: &Data) -> Result<(), SpecErrors> {
         let graph = Arc::clone(&self.graph);
-        if let EphemeralKind::Ephemeral(_, typed) = &graph.ephemerals.list[index].what {
+        if let EphemeralKind::Ephemeral(_, typed) = &graph.ephemerals.list[index].kind {
             self.learn_ephemeral(&typed.block, value);
         }
         self.set_ephemeral(index, EphemeralStatus::Available, value)
@@ -161,7 +161,7 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
         if let EphemeralKind::Ephemeral(_, typed) | EphemeralKind::Call(_, typed, _) =
-            &ephemeral.what
+            &ephemeral.kind
         {
             let filled = self
                 .spec

@@ -165,7 +165,7 @@ impl EvalState {
         }
 
         if self.graph.conventions.ignores_session_labels {
-            clear_session_labels(block.members(), &mut rest);
+            clear_session_labels(block.object_schema(), &mut rest);
         }
         let digest = hash::provider_config(&rest, block)
             .map_err(|problem| {
@@ -191,16 +191,16 @@ impl EvalState {
 }
 
 /// Removes the names of sessions from an object, or from each object of a list.
-fn clear_session_labels(members: ObjectSchema<'_>, value: &mut Data) {
+fn clear_session_labels(object_schema: ObjectSchema<'_>, value: &mut Data) {
     match value {
         Data::List(items) => {
             for item in items {
-                clear_session_labels(members, item);
+                clear_session_labels(object_schema, item);
             }
         }
         Data::Map(entries) => {
             entries.retain(|name, _| !ProviderConfig::SESSION_LABELS.contains(&name));
-            for (name, _, inner) in members.nested() {
+            for (name, _, inner) in object_schema.nested() {
                 if let Some(nested) = entries.get_mut(name) {
                     clear_session_labels(inner, nested);
                 }

@@ -49,7 +49,7 @@ impl EvalState {
                 planned[*old]
                     && has_same_inputs
                     && before.nodes[*old].dependencies == node.dependencies
-                    && !graph.open.holds(index)
+                    && !graph.undecided.holds(index)
             });
             match kept[index] {
                 Some(old) => self.nodes[index] = nodes[old].clone(),
@@ -77,14 +77,14 @@ impl EvalState {
     pub(crate) fn hold(&mut self, nodes: Vec<usize>) -> Result<Arc<ResourceGraph>, RunError> {
         let records = self.input.records.all();
         let mut graph = self.graph.again(self.spec.as_mut(), &records)?;
-        let held = (0..self.nodes.len()).filter(|index| self.graph.open.holds(*index));
+        let held = (0..self.nodes.len()).filter(|index| self.graph.undecided.holds(*index));
         graph
-            .open
+            .undecided
             .hold(held.chain(nodes), &graph.graph, &graph.outputs);
         // The next plan of this session has to start without these holds.
         graph.has_answers = true;
 
-        for index in (0..self.nodes.len()).filter(|index| graph.open.holds(*index)) {
+        for index in (0..self.nodes.len()).filter(|index| graph.undecided.holds(*index)) {
             self.enter(index, PublishedValue::Held);
         }
         self.providers.clear();

@@ -17,7 +17,7 @@ impl EvalState {
         let is_blocked = self.graph.graph.reachable(failed);
 
         let mut nodes = self.graph.sorted.clone();
-        nodes.retain(|it| !is_blocked[*it] && !self.graph.open.holds(*it));
+        nodes.retain(|it| !is_blocked[*it] && !self.graph.undecided.holds(*it));
         self.fill(&nodes)?;
 
         let secrets = self.secrets();

@@ -206,7 +206,7 @@ impl EvalState {
             }
             Reader::Call(at) => {
                 let call = &graph.ephemerals.list[*at];
-                let EphemeralKind::Call(_, typed, _) = &call.what else {
+                let EphemeralKind::Call(_, typed, _) = &call.kind else {
                     return None;
                 };
                 self.fill_addresses(&call.decl.dependencies).ok()?;

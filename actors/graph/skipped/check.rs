@@ -3,7 +3,7 @@
 //! An update needs no proof. A create is safe if no commit imports its object. A destroy or a
 //! forget is safe if every commit was evaluated, and none of them edits or keeps the object.
 
-use super::trace::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
+use super::record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
 use super::{HistoryGap, ReplayPath, SkippedEffects};
 use crate::codes;
 use crate::graph::ResourceGraph;
@@ -166,7 +166,7 @@ impl Check<'_> {
             Some(home) => Err(RunError::stale(
                 false,
                 &[format!("{} is new", self.graph.spell(home))],
-                &self.graph.spelling.commands,
+                &self.graph.spelling.command_hints,
             )),
             None => Ok(()),
         }
@@ -174,7 +174,11 @@ impl Check<'_> {
 
     /// Reports a conflict if the plan leaves a record in another place than a queue does.
     fn objection_to_path(&self, home: &Address, path: &ReplayPath) -> Option<Diagnostic> {
-        let ReplayPath { trace, end, .. } = path;
+        let ReplayPath {
+            replayed_record,
+            end,
+            ..
+        } = path;
         let change = self.changes.get(home);
         let is_destroyed = change.is_some_and(|it| it.destroys_object());
         let is_in_use = change.map_or(self.is_whole, |it| !it.removed);
@@ -183,7 +187,7 @@ impl Check<'_> {
         // object does less harm, and is refused only if the path is certain.
         let is_misused = is_destroyed || path.is_certain && is_in_use;
 
-        let verb = match trace.outcome {
+        let verb = match replayed_record.outcome {
             // A `removed` block has handed the object to somebody else.
             ReplayOutcome::Forgotten if is_misused => "forgets",
             ReplayOutcome::Undecided if is_destroyed => "may move",
@@ -192,48 +196,62 @@ impl Check<'_> {
                 "lets an import take the place of"
             }
             ReplayOutcome::Recorded
-                if is_destroyed && end.is_protected() && !trace.commit.is_empty() =>
+                if is_destroyed && end.is_protected() && !replayed_record.commit.is_empty() =>
             {
                 "keeps"
             }
             // A missed move is harmless by itself, unless the plan destroys the old object, uses it
             // for something else, or creates a second one at the new address.
-            ReplayOutcome::Recorded if trace.address != *home => {
-                let to = self.destination(trace)?;
+            ReplayOutcome::Recorded if replayed_record.address != *home => {
+                let to = self.destination(replayed_record)?;
                 let is_missed = to != change.map_or(home, |it| &it.address);
                 let deed = format!(
                     "moves {} to {}, which this plan can't do",
                     self.graph.spell(home),
-                    self.graph.spell(&trace.address)
+                    self.graph.spell(&replayed_record.address)
                 );
                 let does_harm = is_missed && (is_misused || self.creates(to));
-                return does_harm.then(|| SkippedEffects::objection(&trace.commit, &deed));
+                return does_harm
+                    .then(|| SkippedEffects::objection(&replayed_record.commit, &deed));
             }
             _ => return None,
         };
-        Some(self.objection(&trace.commit, verb, home))
+        Some(self.objection(&replayed_record.commit, verb, home))
     }
 
     /// Reports a conflict if the plan destroys or forgets an object that a queue would have changed
     /// first. The skipped edit may be `skip_destroy = true`, or the name of a final snapshot.
     fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
         let change = self.changes.get(home).filter(|it| it.gives_up_object())?;
-        let traces = self.skipped.paths.get(home)?.iter().map(|it| &it.trace);
-        let conflicts = traces.flat_map(|trace| trace.conflicts.iter().map(move |it| (trace, it)));
+        let replayed_records = self
+            .skipped
+            .paths
+            .get(home)?
+            .iter()
+            .map(|it| &it.replayed_record);
+        let conflicts = replayed_records.flat_map(|replayed_record| {
+            replayed_record
+                .conflicts
+                .iter()
+                .map(move |it| (replayed_record, it))
+        });
 
-        let (commit, verb) = conflicts
-            .rev()
-            .find_map(|(trace, conflict)| match conflict {
-                ReplayConflict::Edit { arguments, .. }
-                    if only_replaces(change, trace, arguments) =>
-                {
-                    None
-                }
-                ReplayConflict::Edit { commit, .. } => Some((commit, "edits")),
-                ReplayConflict::Unknown { commit } => Some((commit, "may edit")),
-                ReplayConflict::Unprotected { commit } => Some((commit, "lifts the protection of")),
-                ReplayConflict::Unread(_) => None,
-            })?;
+        let (commit, verb) =
+            conflicts
+                .rev()
+                .find_map(|(replayed_record, conflict)| match conflict {
+                    ReplayConflict::Edit { arguments, .. }
+                        if only_replaces(change, replayed_record, arguments) =>
+                    {
+                        None
+                    }
+                    ReplayConflict::Edit { commit, .. } => Some((commit, "edits")),
+                    ReplayConflict::Unknown { commit } => Some((commit, "may edit")),
+                    ReplayConflict::Unprotected { commit } => {
+                        Some((commit, "lifts the protection of"))
+                    }
+                    ReplayConflict::Unread(_) => None,
+                })?;
         Some(self.objection(commit, verb, home))
     }
 
@@ -291,7 +309,7 @@ impl Check<'_> {
 
     fn conflicts(&self, home: &Address) -> impl Iterator<Item = &ReplayConflict> {
         let paths = self.skipped.paths.get(home).into_iter().flatten();
-        paths.flat_map(|it| &it.trace.conflicts)
+        paths.flat_map(|it| &it.replayed_record.conflicts)
     }
 
     fn given_up(&self) -> impl Iterator<Item = &Address> {
@@ -309,8 +327,8 @@ impl Check<'_> {
     }
 
     /// Returns the address of the resource that takes a record after the skipped commits.
-    fn destination(&self, trace: &ReplayedRecord) -> Option<&Address> {
-        let address = &trace.fate(&self.graph.undeclared).address;
+    fn destination(&self, replayed_record: &ReplayedRecord) -> Option<&Address> {
+        let address = &replayed_record.fate(&self.graph.undeclared).address;
         let graph = &self.graph.graph;
         let index = graph.index(address).or(self.successors.get(address))?;
         Some(graph.address(index))
@@ -319,8 +337,8 @@ impl Check<'_> {
 
 /// Returns true if an edit touches only attributes that force this replacement. A queue then
 /// destroys the object as it is recorded too.
-fn only_replaces(change: &Change, trace: &ReplayedRecord, edit: &Arguments) -> bool {
-    trace.applied.as_ref().is_some_and(|applied| {
+fn only_replaces(change: &Change, replayed_record: &ReplayedRecord, edit: &Arguments) -> bool {
+    replayed_record.applied.as_ref().is_some_and(|applied| {
         let rest = put_back(
             &change.schema,
             &applied.values,

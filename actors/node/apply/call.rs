@@ -62,7 +62,7 @@ impl Run<'_> {
             .await
         {
             Ok(answer) | Err(Ok(answer)) => Ok(answer),
-            Err(Err(problem)) => Err(problem),
+            Err(Err(plugin_error)) => Err(plugin_error),
         }
     }
 
@@ -151,8 +151,8 @@ impl Run<'_> {
         })
     }
 
-    pub(super) fn provider_failed(&mut self, problem: PluginError) -> StepFailure {
-        match self.annotate(problem.diagnostics()) {
+    pub(super) fn provider_failed(&mut self, plugin_error: PluginError) -> StepFailure {
+        match self.annotate(plugin_error.diagnostics()) {
             Some(error) => StepFailure::Failed(error),
             None => self.fail("its provider failed without saying why"),
         }

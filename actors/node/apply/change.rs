@@ -74,14 +74,14 @@ impl Run<'_> {
         };
         self.check_same_object(&client, &provider, &prior).await?;
 
-        let proposal = self
+        let provider_plan = self
             .plan_again(&client, approved, &prior, node.wants(&config, false))
             .await?;
-        if self.compare_plans(node, approved, &prior, &proposal)? == Remaining::Nothing {
+        if self.compare_plans(node, approved, &prior, &provider_plan)? == Remaining::Nothing {
             return self.record_no_change(node, &prior, &provider, &hash).await;
         }
 
-        self.enforce_policies(&proposal.planned).await?;
+        self.enforce_policies(&provider_plan.planned).await?;
         self.confirm_lock().await?;
 
         // An update was planned from a refresh with the plan's files, so their digest stays.
@@ -95,7 +95,7 @@ impl Run<'_> {
             provider: &provider,
             replaces,
         };
-        self.apply_proposal(node, &client, prior, proposal, inputs)
+        self.apply_proposal(node, &client, prior, provider_plan, inputs)
             .await
     }
 
@@ -105,7 +105,7 @@ impl Run<'_> {
         client: &ResourceClient<'_>,
         approved: Action,
         prior: &Object,
-        wanted: DesiredConfig<'_>,
+        desired_config: DesiredConfig<'_>,
     ) -> Result<ProviderPlan, StepFailure> {
         let target = &self.work.target;
         let is_tainted = target.planned_state.tainted && !target.is_replaced();
@@ -114,15 +114,15 @@ impl Run<'_> {
             _ => Operation::Create,
         };
 
-        let call = client.propose(prior, is_tainted, wanted);
-        let proposal = self
+        let call = client.propose(prior, is_tainted, desired_config);
+        let provider_plan = self
             .context
             .progress
             .with_heartbeat(self.address, operation, call)
             .await
             .map_err(|problem| self.provider_failed(problem))?;
-        self.annotate(proposal.warnings.clone());
-        Ok(proposal)
+        self.annotate(provider_plan.warnings.clone());
+        Ok(provider_plan)
     }
 
     /// Stops the apply of a saved plan if an object exists that the plan found gone. The plan may
@@ -171,11 +171,11 @@ impl Run<'_> {
         node: &GraphNode,
         approved: Action,
         prior: &Object,
-        proposal: &ProviderPlan,
+        provider_plan: &ProviderPlan,
     ) -> Result<Remaining, StepFailure> {
         let planned = &self.work.target.planned_state.planned;
 
-        if proposal.action == Action::NoOp && approved != Action::Create {
+        if provider_plan.action == Action::NoOp && approved != Action::Create {
             let violations = check_result(node.typed.contract(), planned, &prior.data);
             return match violations.first() {
                 None => Ok(Remaining::Nothing),
@@ -189,20 +189,20 @@ impl Run<'_> {
 
         // A replacement stays one even if an update would do now, because dependents may be
         // destroyed already. The new object is still checked.
-        if approved == Action::Replace && proposal.action == Action::Update {
+        if approved == Action::Replace && provider_plan.action == Action::Update {
             return Ok(Remaining::Change);
         }
 
         // A reviewer who has approved an update of a database has not approved its replacement.
-        if approved != proposal.action {
+        if approved != provider_plan.action {
             return Err(StepFailure::Differs(format!(
                 "the provider now plans {} instead of {}",
-                proposal.action.as_str(),
+                provider_plan.action.as_str(),
                 approved.as_str()
             )));
         }
 
-        let violations = check_result(node.typed.contract(), planned, &proposal.planned);
+        let violations = check_result(node.typed.contract(), planned, &provider_plan.planned);
         let Some(violation) = violations.first() else {
             return Ok(Remaining::Change);
         };
@@ -215,7 +215,8 @@ impl Run<'_> {
         } else {
             "plan"
         };
-        let difference = match shown_pair(block, [&proposal.planned, planned], path, sensitive) {
+        let difference = match shown_pair(block, [&provider_plan.planned, planned], path, sensitive)
+        {
             Some((new, old)) => {
                 format!("the provider now plans {path}: {new}, the {plan} has {old}")
             }
@@ -243,7 +244,7 @@ impl Run<'_> {
         node: &GraphNode,
         client: &ResourceClient<'_>,
         prior: Object,
-        proposal: ProviderPlan,
+        provider_plan: ProviderPlan,
         inputs: Inputs<'_>,
     ) -> Result<(), StepFailure> {
         let Inputs {
@@ -259,10 +260,10 @@ impl Run<'_> {
             type_name: client.type_name.to_owned(),
             meta: client.meta.map(str::to_owned),
             prior: prior.data.clone(),
-            planned: proposal.planned.clone(),
+            planned: provider_plan.planned.clone(),
             config: config.clone(),
-            private: proposal.private,
-            identity: proposal.identity,
+            private: provider_plan.private,
+            identity: provider_plan.identity,
         };
 
         self.note_create().await?;
@@ -288,7 +289,7 @@ impl Run<'_> {
         let permit = self.permit.take().filter(|_| is_create);
         self.release_permit();
 
-        let mut result = self.check_result(client, &proposal.planned, answer);
+        let mut result = self.check_result(client, &provider_plan.planned, answer);
         // A provider that was interrupted may have created something without reporting it.
         if result.object.data.is_null()
             && self.cancellation().are_calls_stopped()
@@ -327,12 +328,12 @@ impl Run<'_> {
     async fn warn_of_stored_values(
         &mut self,
         client: &ResourceClient<'_>,
-        wanted: DesiredConfig<'_>,
+        desired_config: DesiredConfig<'_>,
         object: &Object,
         lines: &[String],
     ) {
         let _permit = self.context.permits.acquire().await;
-        let next = match client.propose(object, false, wanted).await {
+        let next = match client.propose(object, false, desired_config).await {
             Ok(next) if next.action == Action::Replace => "replaces the object",
             Ok(next) if next.action == Action::Update => "changes them back",
             _ => return,
@@ -472,15 +473,15 @@ impl Run<'_> {
         let proposed = client
             .propose(prior, tainted, node.wants(&config, self.is_forced()))
             .await;
-        let proposal = proposed.map_err(|problem| self.provider_failed(problem))?;
+        let provider_plan = proposed.map_err(|problem| self.provider_failed(problem))?;
 
-        if self.compare_plans(node, Action::Replace, prior, &proposal)? == Remaining::Change {
+        if self.compare_plans(node, Action::Replace, prior, &provider_plan)? == Remaining::Change {
             // A refusal of the new object has to come while the old one is still there.
-            self.enforce_policies(&proposal.planned).await?;
+            self.enforce_policies(&provider_plan.planned).await?;
             return Ok(false);
         }
 
-        self.annotate(proposal.warnings);
+        self.annotate(provider_plan.warnings);
         self.record_no_change(node, prior, provider, &hash).await?;
         self.report.is_unchanged = true;
         Ok(true)

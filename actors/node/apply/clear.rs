@@ -228,8 +228,8 @@ impl Run<'_> {
 
     async fn end(&mut self, asked: &ResourceClient<'_>, object: Object) -> Result<(), StepFailure> {
         let proposed = asked.propose_delete(&object).await;
-        let proposal = proposed.map_err(|problem| self.provider_failed(problem))?;
-        self.annotate(proposal.warnings);
+        let provider_plan = proposed.map_err(|problem| self.provider_failed(problem))?;
+        self.annotate(provider_plan.warnings);
         self.confirm_lock().await?;
         let request = ApplyRequest {
             type_name: asked.type_name.to_owned(),
@@ -237,8 +237,8 @@ impl Run<'_> {
             prior: object.data,
             planned: Data::Null,
             config: Data::Null,
-            private: proposal.private,
-            identity: proposal.identity,
+            private: provider_plan.private,
+            identity: provider_plan.identity,
         };
         let answer = self.call(asked, &request, Operation::Delete).await;
         let answer = answer.map_err(|problem| self.provider_failed(problem))?;
@@ -250,7 +250,7 @@ impl Run<'_> {
                     .syntax_at(&self.work.target.change.address);
                 Err(StepFailure::Failed(error.with_advice(&syntax.advice(
                     syntax::Problem::StuckDeposed,
-                    &self.context.graph.spelling.commands,
+                    &self.context.graph.spelling.command_hints,
                 ))))
             }
             None => Ok(()),

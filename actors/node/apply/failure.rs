@@ -16,7 +16,7 @@ impl Run<'_> {
         &mut self,
         create: bool,
         replaces: bool,
-        stopped: StepFailure,
+        step_failure: StepFailure,
     ) -> StepFailure {
         let done = match (create, replaces) {
             (_, true) => LoggedAction::Replace,
@@ -30,17 +30,17 @@ impl Run<'_> {
             let mut touched = TouchedNode::new(self.address.clone(), done, before, 0);
             touched.unknown = true;
             self.note(touched).await;
-            return self.orphan_hint(stopped);
+            return self.orphan_hint(step_failure);
         }
         match self.mark_uncertain(done).await {
-            Ok(()) => stopped,
+            Ok(()) => step_failure,
             Err(worse) => worse,
         }
     }
 
-    fn orphan_hint(&self, stopped: StepFailure) -> StepFailure {
-        let StepFailure::Failed(mut error) = stopped else {
-            return stopped;
+    fn orphan_hint(&self, step_failure: StepFailure) -> StepFailure {
+        let StepFailure::Failed(mut error) = step_failure else {
+            return step_failure;
         };
         error.join(RunError::of(
             error.error_kind,

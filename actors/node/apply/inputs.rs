@@ -51,7 +51,9 @@ impl<'a> Run<'a> {
     ) -> Result<(Data, String), StepFailure> {
         match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
-            (_, None) if self.context.graph.open.has_waiting_data() => Err(StepFailure::Postponed),
+            (_, None) if self.context.graph.undecided.has_waiting_data() => {
+                Err(StepFailure::Postponed)
+            }
             (_, None) => Err(self.fail(
                 "its configuration is still not known, although everything it reads is applied",
             )),

@@ -42,7 +42,7 @@ pub(super) async fn import(
         )));
     }
     let found = find(context, work, &asked, &key).await;
-    let object = found.map_err(|problem| error_of(context, work, problem))?;
+    let object = found.map_err(|plugin_error| error_of(context, work, plugin_error))?;
     let writer = Writer {
         graph: &context.graph,
         txn: &work.txn,
@@ -63,9 +63,9 @@ pub(super) async fn import(
         None,
         GenerationChange::Continues,
     );
-    let mut record = made.map_err(|problem| {
+    let mut record = made.map_err(|plugin_error| {
         RunError::failed(format!(
-            "{}: could not record the imported object: {problem}",
+            "{}: could not record the imported object: {plugin_error}",
             context.graph.spell(&work.address)
         ))
     })?;
@@ -144,7 +144,7 @@ async fn find(
     );
     let imported = imported.await;
     let id = &context.evaluator.mask(&key.to_string()).await;
-    let (object, warnings) = imported.map_err(|problem| in_context(problem, id))?;
+    let (object, warnings) = imported.map_err(|plugin_error| in_context(plugin_error, id))?;
     context.progress.warn(&work.address, warnings);
     if object.data.is_null() {
         return Err(PluginError::refused(format!(
@@ -156,8 +156,8 @@ async fn find(
 }
 
 /// Adds the import id to each error of a provider.
-fn in_context(problem: PluginError, id: &str) -> PluginError {
-    let mut diagnostics = problem.diagnostics();
+fn in_context(plugin_error: PluginError, id: &str) -> PluginError {
+    let mut diagnostics = plugin_error.diagnostics();
     for diagnostic in &mut diagnostics {
         if diagnostic.severity == Severity::Error {
             diagnostic.summary = format!("can't import {id:?}: {}", diagnostic.summary);

@@ -109,7 +109,7 @@ impl PriorObject {
         self.read.as_ref().map(|(_, found)| *found)
     }
 
-    /// Puts what the read found into the record. `proposal` is the provider's plan for the object,
+    /// Puts what the read found into the record. `provider_plan` is the provider's plan for the object,
     /// if there is one.
     ///
     /// Under a changed provider configuration the record is written only if the provider has
@@ -119,7 +119,7 @@ impl PriorObject {
         &self,
         context: &NodeContext,
         work: &PlanWork,
-        proposal: Option<&ProviderPlan>,
+        provider_plan: Option<&ProviderPlan>,
         refreshed: &mut Refreshed,
     ) -> Result<(), PluginError> {
         let (Some((recorded, found)), Some(stored)) = (&self.read, &work.record) else {
@@ -147,7 +147,8 @@ impl PriorObject {
             provider_config.secrets = None;
         }
         if work.has_other_provider_config() {
-            let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
+            let is_no_op =
+                provider_plan.is_some_and(|provider_plan| provider_plan.action == Action::NoOp);
             if found == ReadResult::Same && matches!(work.goal, PlanGoal::Read(_)) {
                 provider_config = stored.extras.provider_config.clone();
             } else if found != ReadResult::Same || !is_no_op || work.has_other_secret_origins() {
@@ -158,7 +159,7 @@ impl PriorObject {
                 return Ok(());
             }
         } else if found == ReadResult::Same
-            && proposal.is_some_and(|plan| {
+            && provider_plan.is_some_and(|plan| {
                 plan.action != Action::Replace && is_put_back(recorded, &object.data, &plan.planned)
             })
         {
@@ -168,7 +169,7 @@ impl PriorObject {
             found = ReadResult::Alike;
         }
         refreshed.found = Some(found);
-        refreshed.needs_change = found.is_drift() && !self.is_harmless(work, proposal);
+        refreshed.needs_change = found.is_drift() && !self.is_harmless(work, provider_plan);
         let read = ReadBack {
             found,
             object: &object.data,
@@ -189,7 +190,7 @@ impl PriorObject {
         if let PlanGoal::Declared(task) = &work.goal
             && work.has_other_files()
             && task.causes.is_empty()
-            && proposal.is_some_and(|it| it.action == Action::NoOp)
+            && provider_plan.is_some_and(|it| it.action == Action::NoOp)
             && (context.apply_follows || task.read != Some(ReadCause::Older))
         {
             // The object fits these files too, so the next plan need not ask again.
@@ -219,7 +220,7 @@ impl PriorObject {
     }
 
     /// Returns true if the object differs from its record in a way that no apply has to repair.
-    fn is_harmless(&self, work: &PlanWork, proposal: Option<&ProviderPlan>) -> bool {
+    fn is_harmless(&self, work: &PlanWork, provider_plan: Option<&ProviderPlan>) -> bool {
         let Some((recorded, ReadResult::Differs)) = &self.read else {
             return false;
         };
@@ -230,7 +231,7 @@ impl PriorObject {
                 .attribute(name)
                 .is_some_and(|it| it.is_only_computed())
         };
-        proposal.is_some_and(|it| it.action == Action::NoOp)
+        provider_plan.is_some_and(|it| it.action == Action::NoOp)
             || differing(recorded, &self.object.data)
                 .iter()
                 .all(is_computed)

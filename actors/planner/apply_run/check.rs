@@ -44,7 +44,11 @@ impl ApplyRun<'_> {
             reasons = self.objections(&planned);
         }
         if !reasons.is_empty() {
-            return Err(RunError::stale(self.is_saved, &reasons, &spelling.commands));
+            return Err(RunError::stale(
+                self.is_saved,
+                &reasons,
+                &spelling.command_hints,
+            ));
         }
         Ok(CheckedRecords { stored, planned })
     }

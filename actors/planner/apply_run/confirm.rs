@@ -19,7 +19,10 @@ impl ApplyRun<'_> {
         let locker = &self.context.locker;
         let commit = locker.holder().commit.as_ref();
 
-        let targets = self.jobs.iter_mut().filter_map(|job| job.target.as_mut());
+        let targets = self
+            .tasks
+            .iter_mut()
+            .filter_map(|task| task.target.as_mut());
         let mut provisional = Vec::new();
         for target in targets.filter(|target| !target.change.removed) {
             if let Some(stored) = target.record.as_deref_mut()

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, HashSet};
 
 impl ApplyRun<'_> {
     pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
-        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        let targets = self.tasks.iter().filter_map(|task| task.target.as_ref());
         targets.map(|target: &ApplyTarget| &*target.change)
     }
 

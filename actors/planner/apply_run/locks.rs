@@ -74,11 +74,11 @@ impl ApplyRun<'_> {
             LockError::Left { .. } => RunError::stale(
                 self.is_saved,
                 &[refusal.text(spelling)],
-                &self.context.graph.spelling.commands,
+                &self.context.graph.spelling.command_hints,
             ),
             _ => RunError::rejected("apply", &refusal, spelling),
         })?;
-        let count = self.jobs.len();
+        let count = self.tasks.len();
         context.progress.emit(Event::LocksAcquired { count });
         let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
         let planner = context.lost_locks.clone();
@@ -87,21 +87,21 @@ impl ApplyRun<'_> {
     }
 
     fn locked_nodes(&self) -> BTreeSet<Address> {
-        let changed = self.jobs.iter().map(|job| &job.address);
+        let changed = self.tasks.iter().map(|task| &task.address);
         changed.chain(&self.writes.other_locks).cloned().collect()
     }
 
     /// Returns the address that an apply of only outputs and policies locks, so that a newer job
     /// sees it. No other apply needs that lock.
     fn stand_in(&self) -> Option<Address> {
-        let is_needed = self.jobs.is_empty() && self.claim.is_some();
+        let is_needed = self.tasks.is_empty() && self.claim.is_some();
         let text = is_needed.then(|| format!("$outputs.\"{}\"", self.txn))?;
         Some(Address::parse(&text).expect("an ID needs no escape"))
     }
 
     /// Returns the nodes that the transaction lists while it runs.
     pub(super) fn scope(&self) -> ApplyScope {
-        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        let targets = self.tasks.iter().filter_map(|task| task.target.as_ref());
         let lookups = targets.filter(|it| it.change.mode == Mode::Data);
 
         ApplyScope {
@@ -133,16 +133,16 @@ impl ApplyRun<'_> {
     /// Releases the locks, except those that are the only trace of an unknown outcome.
     pub(super) async fn release_locks(&self) -> Result<(), RunError> {
         let mut result = Ok(());
-        for jobs in self.jobs.chunks(AT_ONCE) {
+        for tasks in self.tasks.chunks(AT_ONCE) {
             let (mut done, mut untouched) = (Vec::new(), Vec::new());
-            let asked: Vec<_> = jobs
+            let asked: Vec<_> = tasks
                 .iter()
-                .map(|job| self.locks[&job.address].send(HandOver))
+                .map(|task| self.locks[&task.address].send(HandOver))
                 .collect();
-            for (job, answer) in jobs.iter().zip(asked) {
-                match (answer.await, &job.report) {
+            for (task, answer) in tasks.iter().zip(asked) {
+                match (answer.await, &task.report) {
                     (Err(_), _) => {
-                        let name = self.context.graph.spell(&job.address);
+                        let name = self.context.graph.spell(&task.address);
                         result = Err(actor_ended(&format!("the lock of {name}")));
                     }
                     (Ok(_), Some(report)) if report.keep_lock => {}

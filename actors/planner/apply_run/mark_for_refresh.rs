@@ -14,7 +14,7 @@ use crate::transaction::{Append, Write, WriteBack, WriteBackOutcome};
 use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Diagnostic, Event, Mode, Name, Record};
 use pravo_plan::decide::same;
-use pravo_plan::{Change, some_of, uses};
+use pravo_plan::{Change, some_of, usage};
 use pravo_store::{InheritLocks, Records, Versioned};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -52,16 +52,16 @@ pub(super) fn loses_object(change: &Change) -> bool {
 
 impl Neighbours {
     /// Finds the neighbours among all records of the state.
-    pub(super) fn find(graph: &ResourceGraph, jobs: &[NodeTask], records: &Records) -> Self {
-        let targets = jobs.iter().filter_map(|job| job.target.as_ref());
+    pub(super) fn find(graph: &ResourceGraph, tasks: &[NodeTask], records: &Records) -> Self {
+        let targets = tasks.iter().filter_map(|task| task.target.as_ref());
         let changes = Vec::from_iter(targets.map(|target| &*target.change));
 
         let mut this = Self::default();
-        for (job, change) in changes.iter().enumerate() {
+        for (task, change) in changes.iter().enumerate() {
             if let Some(record) = records.get(&change.address)
                 && loses_object(change)
             {
-                this.add_loss(graph, job, change, record);
+                this.add_loss(graph, task, change, record);
             }
         }
 
@@ -73,7 +73,8 @@ impl Neighbours {
             .values()
             .filter(|record| record.mode == Mode::Managed)
         {
-            let used = uses::through_records(record.used(), |node| Some(&records.get(node)?.value));
+            let used =
+                usage::through_records(record.used(), |node| Some(&records.get(node)?.value));
             let mut links = this.links_of(graph, record, used);
             links.retain(|link| lost.contains(link));
             if links.is_empty() {
@@ -93,8 +94,8 @@ impl Neighbours {
         this
     }
 
-    fn add_loss(&mut self, graph: &ResourceGraph, job: usize, change: &Change, record: &Record) {
-        self.lost.push((Link::Uses(record.addr.clone()), job));
+    fn add_loss(&mut self, graph: &ResourceGraph, task: usize, change: &Change, record: &Record) {
+        self.lost.push((Link::Uses(record.addr.clone()), task));
 
         let deposed = record.extras.deposed.iter();
         let mut all = Vec::from_iter(deposed.flat_map(|old| names(graph, &record.of_deposed(old))));
@@ -103,20 +104,20 @@ impl Neighbours {
         }
         for name in all {
             self.types.insert(record.origin.type_name.clone());
-            self.lost.push((name, job));
+            self.lost.push((name, task));
         }
     }
 
     /// If a lost object is in a group, treats that group as lost too, so that its users are read
     /// again.
     fn add_lost_groups(&mut self, records: &Records) {
-        let jobs: HashMap<Link, usize> = self.lost.iter().cloned().collect();
-        for (group, members) in uses::through_groups(records.values().map(|it| &it.value)) {
+        let tasks: HashMap<Link, usize> = self.lost.iter().cloned().collect();
+        for (group, members) in usage::through_groups(records.values().map(|it| &it.value)) {
             let losses = members
                 .into_iter()
-                .filter_map(|it| jobs.get(&Link::Uses(it)));
+                .filter_map(|it| tasks.get(&Link::Uses(it)));
             self.lost
-                .extend(losses.map(|job| (Link::Uses(group.clone()), *job)));
+                .extend(losses.map(|task| (Link::Uses(group.clone()), *task)));
         }
     }
 
@@ -177,8 +178,8 @@ impl ApplyRun<'_> {
     /// Reads the records of the neighbours that no provider has made or updated since the loss.
     async fn damaged(&self) -> Result<Vec<Arc<Versioned<Record>>>, pravo_store::Error> {
         let mut lost_at: HashMap<&Link, usize> = HashMap::new();
-        for (link, job) in &self.neighbours.lost {
-            if let Some(at) = self.jobs[*job].lost_at {
+        for (link, task) in &self.neighbours.lost {
+            if let Some(at) = self.tasks[*task].lost_at {
                 let last = lost_at.entry(link).or_default();
                 *last = at.max(*last);
             }
@@ -187,10 +188,14 @@ impl ApplyRun<'_> {
             return Ok(Vec::new());
         }
 
-        let jobs: HashMap<_, _> = self.jobs.iter().map(|job| (&job.address, job)).collect();
-        let may_be_damaged = |address: &&Address| match jobs.get(*address) {
-            Some(job) if job.has_made_object() => job.made_at < self.losses,
-            Some(job) => job.report.as_ref().is_none_or(|report| !report.destroyed),
+        let tasks: HashMap<_, _> = self
+            .tasks
+            .iter()
+            .map(|task| (&task.address, task))
+            .collect();
+        let may_be_damaged = |address: &&Address| match tasks.get(*address) {
+            Some(task) if task.has_made_object() => task.made_at < self.losses,
+            Some(task) => task.report.as_ref().is_none_or(|report| !report.destroyed),
             None => true,
         };
         let addresses =
@@ -198,18 +203,21 @@ impl ApplyRun<'_> {
         let records = self.context.locker.state().some_records(&addresses).await?;
 
         let is_damaged = |record: &Arc<Versioned<Record>>| {
-            let Some(job) = jobs.get(&record.addr).filter(|job| job.has_made_object()) else {
+            let Some(task) = tasks
+                .get(&record.addr)
+                .filter(|task| task.has_made_object())
+            else {
                 return self.neighbours.links[&record.addr]
                     .iter()
                     .any(|link| lost_at.contains_key(link));
             };
             // A new object was made to use the new ones.
-            let is_new = job.report.as_ref().is_some_and(|report| report.added);
+            let is_new = task.report.as_ref().is_some_and(|report| report.added);
             let used = record.used().filter(|_| !is_new);
             let links = self.neighbours.links_of(&self.context.graph, record, used);
             links
                 .iter()
-                .any(|link| lost_at.get(link) > Some(&job.made_at))
+                .any(|link| lost_at.get(link) > Some(&task.made_at))
         };
         Ok(records.into_values().filter(is_damaged).collect())
     }

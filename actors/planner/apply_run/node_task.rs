@@ -43,8 +43,8 @@ impl NodeTask {
 }
 
 /// Moves each change of a plan into a job, in the order of the plan.
-pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
-    let mut jobs = Vec::with_capacity(plan.changes.len());
+pub(super) fn take_tasks(plan: &mut Plan) -> Vec<NodeTask> {
+    let mut tasks = Vec::with_capacity(plan.changes.len());
     for change in std::mem::take(&mut plan.changes) {
         let planned_state = plan
             .planned_states
@@ -57,7 +57,7 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
             record: None,
         };
 
-        jobs.push(NodeTask {
+        tasks.push(NodeTask {
             address: target.change.address.clone(),
             first_part: target.first_of_two_parts(),
             made_at: 0,
@@ -67,5 +67,5 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
             report: None,
         });
     }
-    jobs
+    tasks
 }

@@ -19,7 +19,7 @@ impl ApplyRun<'_> {
     /// Returns the steps with their order. `records` are all of the state if an object is
     /// destroyed.
     pub(super) fn order(&self, records: &Records) -> Result<StepOrder, RunError> {
-        let targets = self.jobs.iter().filter_map(|job| job.target.as_ref());
+        let targets = self.tasks.iter().filter_map(|task| task.target.as_ref());
         let edges = Vec::from_iter(targets.clone().map(|target| self.edges_of(target)));
         let tasks = Vec::from_iter(
             targets

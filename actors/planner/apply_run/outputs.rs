@@ -25,10 +25,10 @@ impl ApplyRun<'_> {
     /// those that read a destroyed resource.
     fn destroyed(&self) -> OutputEdits {
         let all_gone = self.unfinished().next().is_none();
-        let jobs = self.jobs.iter();
-        let gone: HashSet<&Address> = jobs
-            .filter(|job| job.report.as_ref().is_some_and(|report| report.destroyed))
-            .map(|job| &job.address)
+        let tasks = self.tasks.iter();
+        let gone: HashSet<&Address> = tasks
+            .filter(|task| task.report.as_ref().is_some_and(|report| report.destroyed))
+            .map(|task| &task.address)
             .collect();
         let outputs = self.context.graph.outputs.iter();
         let readers: HashSet<&str> = outputs
@@ -86,7 +86,8 @@ impl ApplyRun<'_> {
         let outputs = graph.outputs.iter();
         let held = outputs.filter(|output| output.dependencies.iter().any(is_open));
         let held = held.map(|output| output.address.to_string());
-        held.chain(graph.open.outputs.iter().cloned()).collect()
+        held.chain(graph.undecided.outputs.iter().cloned())
+            .collect()
     }
 }
 

@@ -24,7 +24,7 @@ impl ApplyRun<'_> {
             Err(RunError::stale(
                 self.is_saved,
                 &reasons,
-                &self.context.graph.spelling.commands,
+                &self.context.graph.spelling.command_hints,
             ))
         }
     }

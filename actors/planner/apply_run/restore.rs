@@ -89,5 +89,9 @@ async fn check_readers(
         graph.list(refreshed.iter().copied()),
         graph.list(&affected)
     );
-    Err(RunError::stale(true, &[reason], &graph.spelling.commands))
+    Err(RunError::stale(
+        true,
+        &[reason],
+        &graph.spelling.command_hints,
+    ))
 }

@@ -46,7 +46,7 @@ impl ApplyRun<'_> {
 
     async fn findings(&self, applied: &mut Applied) -> Result<Vec<Diagnostic>, RunError> {
         let graph = &self.context.graph;
-        let changed = self.jobs.iter().map(|job| &job.address);
+        let changed = self.tasks.iter().map(|task| &task.address);
         let reached = graph
             .graph
             .reachable(changed.filter_map(|node| graph.index(node)));
@@ -88,7 +88,7 @@ impl ApplyRun<'_> {
         }
         let is_whole = self.plan.postponed.left_out.is_empty();
         let new = opinion.in_open_containers.iter().filter(|_| is_whole);
-        let postponed = self.jobs.iter().filter(|job| !job.is_done());
+        let postponed = self.tasks.iter().filter(|task| !task.is_done());
         let question = FindReconfigured(self.plan.postponed.awaiting_provider.clone());
         let reconfigured = self.context.evaluator.ask(question).await?;
         let left = self
@@ -98,7 +98,7 @@ impl ApplyRun<'_> {
             .iter()
             .chain(new)
             .chain(&reconfigured);
-        let left = left.chain(postponed.map(|job| &job.address));
+        let left = left.chain(postponed.map(|task| &task.address));
         let left = BTreeSet::from_iter(left);
         if !left.is_empty() && self.later.is_empty() {
             let names = self.context.evaluator.mask(&graph.list(left)).await;
@@ -122,9 +122,9 @@ impl ApplyRun<'_> {
     fn claims(&self, applied: &Applied, reached: &[bool]) -> Result<ResultsToVerify, RunError> {
         let checked = self.checked_nodes();
         let written: HashMap<&Address, &String> = self
-            .jobs
+            .tasks
             .iter()
-            .filter_map(|job| Some((&job.address, job.report.as_ref()?.config_hash.as_ref()?)))
+            .filter_map(|task| Some((&task.address, task.report.as_ref()?.config_hash.as_ref()?)))
             .collect();
         let claim = |index: usize| {
             let hash = written.get(self.context.graph.graph.address(index));
@@ -146,7 +146,7 @@ impl ApplyRun<'_> {
         let later = graph
             .graph
             .reachable(waiting.filter_map(|node| graph.index(node)));
-        let is_checked = |index: usize| !later[index] && !graph.open.holds(index);
+        let is_checked = |index: usize| !later[index] && !graph.undecided.holds(index);
         (0..later.len()).map(is_checked).collect()
     }
 
@@ -174,7 +174,7 @@ impl ApplyRun<'_> {
             let is_ours = self.plan.outputs.changed.contains_key(name)
                 || !self.is_saved && read.any(|index| reached[index]);
             if is_ours
-                && !graph.open.outputs.contains(name)
+                && !graph.undecided.outputs.contains(name)
                 && let Some(value) = recorded.remove(name)
             {
                 outputs.push((output.address.clone(), value.value));

@@ -116,7 +116,7 @@ impl ApplyRun<'_> {
         } = &self.side_effects;
         let mut outdated = aged.clone();
         for task in self
-            .jobs
+            .tasks
             .iter()
             .filter(|it| it.is_done() && deferred.contains(&it.address))
         {
@@ -124,7 +124,7 @@ impl ApplyRun<'_> {
         }
         let started = inputs
             .iter()
-            .filter(|(_, task)| self.jobs[*task].target.is_none());
+            .filter(|(_, task)| self.tasks[*task].target.is_none());
         outdated.extend(started.map(|(input, _)| input.clone()));
 
         let state = self.context.locker.state();

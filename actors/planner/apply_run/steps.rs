@@ -55,7 +55,7 @@ impl ApplyRun<'_> {
                 continue;
             };
             let report = report.unwrap_or_else(|| {
-                missing_report(&self.context.graph.spell(&self.jobs[index].address))
+                missing_report(&self.context.graph.spell(&self.tasks[index].address))
             });
 
             self.announce_end(index, &report);
@@ -83,9 +83,9 @@ impl ApplyRun<'_> {
             Step::Make(index) => (index, ChangePart::Make),
         };
 
-        let job = &mut self.jobs[index];
-        let waiting_node = job.node.take();
-        if job.needs_no_change() && part == ChangePart::Make {
+        let task = &mut self.tasks[index];
+        let waiting_node = task.node.take();
+        if task.needs_no_change() && part == ChangePart::Make {
             return None;
         }
         if is_blocked {
@@ -94,35 +94,35 @@ impl ApplyRun<'_> {
             return None;
         }
         if part == ChangePart::Make {
-            job.made_at = self.losses;
+            task.made_at = self.losses;
         }
 
         let node = waiting_node.or_else(|| self.spawn_node(index))?;
         post(&node, ApplyStep { part, outage });
 
-        let job = &mut self.jobs[index];
-        if job.first_part == Some(part) {
-            job.node = Some(node);
+        let task = &mut self.tasks[index];
+        if task.first_part == Some(part) {
+            task.node = Some(node);
         }
-        post(&self.transaction, Advance::Started(job.address.clone()));
+        post(&self.transaction, Advance::Started(task.address.clone()));
         Some(index)
     }
 
     /// Starts the actor of a job. Returns `None` if the job has had one already.
     fn spawn_node(&mut self, index: usize) -> Option<Addr<Node>> {
-        let job = &mut self.jobs[index];
+        let task = &mut self.tasks[index];
         let work = ApplyWork {
-            target: job.target.take()?,
+            target: task.target.take()?,
             is_saved: self.is_saved,
             checker: self.checker.clone(),
-            lock: self.locks[&job.address].clone(),
+            lock: self.locks[&task.address].clone(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
         };
 
         let id = self.first_actor + index as u64;
         let state = NodeState::Planned(Box::new(work));
-        Some(self.context.spawn_node(job.address.clone(), id, state))
+        Some(self.context.spawn_node(task.address.clone(), id, state))
     }
 
     /// Waits until a node ends a step. Returns the index of its job, and its report if it left one.
@@ -132,7 +132,7 @@ impl ApplyRun<'_> {
             let (id, report) = match self.inbox.recv().await? {
                 PhaseMessage::Report(NodeReport::Applied(id, report)) => (id, Some(*report)),
                 PhaseMessage::Report(NodeReport::Planned(..)) => continue,
-                PhaseMessage::Ended(end) => match end.who {
+                PhaseMessage::Ended(end) => match end.actor_kind {
                     ActorKind::Node(_, id) => (id, None),
                     ActorKind::Provider(_) => continue,
                     ActorKind::Transaction => {
@@ -155,48 +155,48 @@ impl ApplyRun<'_> {
 
     /// Tells the transaction that a step has ended, and the user if that finishes its job.
     fn announce_end(&mut self, index: usize, report: &StepReport) {
-        let job = &self.jobs[index];
+        let task = &self.tasks[index];
         let advance = match report.outcome {
-            StepOutcome::Failed(_) => Advance::Failed(job.address.clone()),
-            _ => Advance::Ended(job.address.clone()),
+            StepOutcome::Failed(_) => Advance::Failed(task.address.clone()),
+            _ => Advance::Ended(task.address.clone()),
         };
         post(&self.transaction, advance);
 
-        let has_second_part = job.node.is_some() && report.is_done() && !report.is_unchanged;
+        let has_second_part = task.node.is_some() && report.is_done() && !report.is_unchanged;
         if !has_second_part {
             self.finished += 1;
             self.context.progress.emit(Event::Advanced {
                 done: self.finished,
-                total: self.jobs.len(),
+                total: self.tasks.len(),
             });
         }
     }
 
     /// Adds the report of a step to that of its job.
     async fn add_report(&mut self, index: usize, report: StepReport) {
-        let job = &mut self.jobs[index];
+        let task = &mut self.tasks[index];
         for diagnostic in &report.warnings {
             self.context.progress.emit(Event::Diagnosed {
-                addr: Some(job.address.clone()),
+                addr: Some(task.address.clone()),
                 diagnostic: diagnostic.clone(),
             });
         }
 
         if report.destroyed || report.cleared > 0 {
             self.losses += 1;
-            job.lost_at = Some(self.losses);
+            task.lost_at = Some(self.losses);
         }
 
         let is_logged = report.logged;
-        let Some(first) = &mut job.report else {
-            job.report = Some(report);
+        let Some(first) = &mut task.report else {
+            task.report = Some(report);
             return;
         };
         first.join(report);
 
         // The log has one line for a replacement. Without its second half it is logged as a delete.
         if !is_logged && let Some(revision) = first.destroyed_revision {
-            let touched = TouchedNode::new(job.address.clone(), Action::Delete, revision, 0);
+            let touched = TouchedNode::new(task.address.clone(), Action::Delete, revision, 0);
             if self.transaction.send(Note(touched)).await.is_err() {
                 tracing::debug!("the transaction ended before a note");
             }

@@ -169,7 +169,7 @@ pub(super) async fn take(
         return Err(RunError::stale(
             later.is_some(),
             &[reason],
-            &context.graph.spelling.commands,
+            &context.graph.spelling.command_hints,
         ));
     }
 

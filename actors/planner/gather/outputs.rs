@@ -101,7 +101,7 @@ async fn compare(
 
         let name = output.address.as_str();
         selected.insert(name);
-        if !graph.open.outputs.contains(name) {
+        if !graph.undecided.outputs.contains(name) {
             wanted.remove(name);
         }
     }
@@ -175,11 +175,11 @@ fn hold(
     results: &PlanResults,
     outputs: &mut BTreeMap<String, OutputChange>,
 ) -> Vec<Address> {
-    let waiting = &graph.open.outputs;
+    let waiting = &graph.undecided.outputs;
     let mut held = BTreeSet::new();
     outputs.retain(|name, change| {
         let is_deleted = change.action == OutputAction::Delete;
-        if is_deleted && graph.open.contains(name) {
+        if is_deleted && graph.undecided.contains(name) {
             held.extend(Address::parse(name));
             return false;
         }

@@ -2,7 +2,7 @@
 
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
-use crate::graph::{ResourceGraph, open};
+use crate::graph::{ResourceGraph, undecided};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
@@ -26,9 +26,9 @@ pub(super) async fn find(
     Ok(DeferredWork {
         open: containers
             .iter()
-            .map(|container| open::describe(container, &graph.spelling))
+            .map(|container| undecided::describe(container, &graph.spelling))
             .collect(),
-        undecided: graph.open.paths(),
+        undecided: graph.undecided.paths(),
         held,
         awaiting_provider: match options.goal {
             RunGoal::Match => awaiting_provider(context, results).await?,
@@ -48,7 +48,7 @@ pub(super) fn open_containers<'a>(
     if options.destroys() {
         return Vec::new();
     }
-    graph.open.with_work(&results.left_out, held)
+    graph.undecided.with_work(&results.left_out, held)
 }
 
 /// Returns the unchanged resources whose provider is configured from values that only the apply

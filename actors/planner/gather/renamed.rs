@@ -187,7 +187,9 @@ fn renamed<'a>(
     let ((old, new), others) = (pairs.first()?, pairs.len() - 1);
     let command = |old: &Address, new: &Address| {
         let (old, new) = (spelling.argument(old), spelling.argument(new));
-        spelling.commands.quote(&format!("state mv {old} {new}"))
+        spelling
+            .command_hints
+            .quote(&format!("state mv {old} {new}"))
     };
     let alike = format!(
         "{} {like} {}, which goes",
@@ -232,6 +234,6 @@ fn perhaps_renamed(pairs: &[Pair<'_>], spelling: &Spelling) -> Option<String> {
         if old.len() == 1 { "goes" } else { "go" },
         spelling.few(new.iter().copied(), MAX_NAMED),
         if new.len() == 1 { "comes" } else { "come" },
-        spelling.commands.quote("state mv OLD NEW")
+        spelling.command_hints.quote("state mv OLD NEW")
     ))
 }

@@ -2,7 +2,7 @@
 
 use super::{PlannedWork, postponed};
 use crate::graph::ResourceGraph;
-use crate::graph::open::{name_of, path_of, prefixes};
+use crate::graph::undecided::{name_of, path_of, prefixes};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;

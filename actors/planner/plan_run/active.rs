@@ -137,7 +137,7 @@ impl<'a> ActiveNodes<'a> {
         loop {
             let (id, report) = match self.inbox.recv().await {
                 Some(PhaseMessage::Report(NodeReport::Planned(id, report))) => (id, *report),
-                Some(PhaseMessage::Ended(ended)) => match ended.who {
+                Some(PhaseMessage::Ended(ended)) => match ended.actor_kind {
                     ActorKind::Node(address, id) => {
                         let text = format!(
                             "{}: its work ended without a result; this is a bug",

@@ -41,36 +41,39 @@ impl PlanRun<'_> {
             let hash = hash.filter(|_| entry.action == Action::Replace)?;
             Some((index, Some(hash.to_owned())))
         };
-        let claims = ResultsToVerify {
+        let to_verify = ResultsToVerify {
             absent: results.gone.keys().filter(is_resource).cloned().collect(),
             hashes: results.entries.indexes().filter_map(replaced).collect(),
             ..ResultsToVerify::default()
         };
-        if claims.absent.is_empty() && claims.hashes.is_empty() {
+        if to_verify.absent.is_empty() && to_verify.hashes.is_empty() {
             return Ok(());
         }
-        self.confirm(claims).await
+        self.confirm(to_verify).await
     }
 
     /// Fails if a plain evaluation finds a node that an empty plan has missed. Only a specification
     /// with undecided containers can hide one.
     pub(super) async fn confirm_no_changes(&self) -> Result<(), RunError> {
         let graph = &self.context.graph;
-        if !graph.has_answers && graph.open.containers.is_empty() && graph.open.stuck.is_empty() {
+        if !graph.has_answers
+            && graph.undecided.containers.is_empty()
+            && graph.undecided.stuck.is_empty()
+        {
             return Ok(());
         }
-        let claims = ResultsToVerify {
+        let to_verify = ResultsToVerify {
             has_all_nodes: true,
             ..ResultsToVerify::default()
         };
-        self.confirm(claims).await
+        self.confirm(to_verify).await
     }
 
-    async fn confirm(&self, claims: ResultsToVerify) -> Result<(), RunError> {
+    async fn confirm(&self, to_verify: ResultsToVerify) -> Result<(), RunError> {
         let opinion = self
             .context
             .evaluator
-            .ask(AskSecondOpinion(claims))
+            .ask(AskSecondOpinion(to_verify))
             .await??;
         if opinion.objections.is_empty() {
             return Ok(());

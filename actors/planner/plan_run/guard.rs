@@ -125,7 +125,7 @@ impl PlanRun<'_> {
         if stored.prevent_destroy || self.options.destroys() && index.is_none() {
             return Ok(());
         }
-        let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.open.holds(*at);
+        let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.undecided.holds(*at);
         let Some(index) = index
             .filter(is_planned)
             .filter(|_| !self.options.destroys())
@@ -241,7 +241,7 @@ impl PlanRun<'_> {
         let help = match why {
             DestroyRefusal::Protected => graph
                 .syntax_at(address)
-                .advice(Problem::ProtectedReplacement, &graph.spelling.commands),
+                .advice(Problem::ProtectedReplacement, &graph.spelling.command_hints),
             _ => advice(graph, address, why),
         };
         lines.push(format!("  {help}"));

@@ -67,10 +67,10 @@ impl PlanRun<'_> {
     async fn index_to_import(&mut self, address: &Address) -> Result<usize, RunError> {
         self.undo_unconfirmed().await?;
         let graph = &self.context.graph;
-        let is_open = || graph.open.contains(address.as_str());
+        let is_open = || graph.undecided.contains(address.as_str());
         if graph
             .index(address)
-            .map_or_else(is_open, |index| graph.open.holds(index))
+            .map_or_else(is_open, |index| graph.undecided.holds(index))
         {
             self.decide_nodes().await?;
         }

@@ -191,7 +191,7 @@ impl PlanRun<'_> {
                     "{both}; swap or shift records with {}, and remove this line",
                     graph.command("state mv")
                 ),
-                None if !record.forget && !graph.open.keeps(record) => format!(
+                None if !record.forget && !graph.undecided.keeps(record) => format!(
                     "{both}; forget one of the two with {}, or remove this line to have {} \
                      destroyed",
                     graph.command("state rm"),

@@ -109,7 +109,7 @@ impl PlanRun<'_> {
             Ok(()) => RunError::stale(
                 false,
                 &["an older job has been running"],
-                &self.context.graph.spelling.commands,
+                &self.context.graph.spelling.command_hints,
             ),
             Err(reason) if reason.has_given_way() => reason,
             Err(_) => error,

@@ -18,7 +18,8 @@ pub(super) fn replaced(
         return names.to_vec();
     }
 
-    let is_declared = |at: &Address| graph.index(at).is_some() || graph.open.contains(at.as_str());
+    let is_declared =
+        |at: &Address| graph.index(at).is_some() || graph.undecided.contains(at.as_str());
     let mut all = Vec::new();
     for name in names {
         let resources = records.values().filter(|it| it.mode == Mode::Managed);
@@ -62,7 +63,7 @@ impl PlanRun<'_> {
             Some(Mode::Managed) => "it does not exist yet, and is created without the flag",
             Some(Mode::Data) => "it is a data source; only resources are replaced",
             // It is refused as held.
-            None if is_recorded && graph.open.contains(address.as_str()) => return Ok(()),
+            None if is_recorded && graph.undecided.contains(address.as_str()) => return Ok(()),
             None if is_recorded => &format!(
                 "it is not in the {} any more",
                 graph.conventions.syntax.noun()

@@ -71,13 +71,13 @@ impl PlanRun<'_> {
     async fn next_round(&mut self, round: usize) -> Result<Option<Vec<bool>>, RunError> {
         self.undo_unconfirmed().await?;
         let graph = Arc::clone(&self.context.graph);
-        self.results.deciders.add(&graph.open.containers);
+        self.results.deciders.add(&graph.undecided.containers);
         self.select()?;
         let deciders = self.results.deciders.all();
         let needed = graph
             .graph
             .needed(deciders.filter_map(|node| graph.index(node)));
-        let is_possible = |at: usize| !graph.open.holds(at) && !self.is_left_out(at);
+        let is_possible = |at: usize| !graph.undecided.holds(at) && !self.is_left_out(at);
         let is_new = |at: usize| needed[at] && !self.answered[at] && is_possible(at);
         let is_wanted = |at: usize| needed[at] || self.answered[at] || round >= NARROW_ROUNDS;
         let scope = (0..needed.len()).map(|at| is_wanted(at) && is_possible(at));

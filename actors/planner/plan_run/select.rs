@@ -19,11 +19,11 @@ impl PlanRun<'_> {
             return self.leave_out(left_out, "-base");
         }
 
-        let commands = &self.context.graph.spelling.commands;
+        let command_hints = &self.context.graph.spelling.command_hints;
         let (flag, names) = match &self.options.selection {
             Selection::All => return Ok(()),
-            Selection::Only(names) => (commands.only(), names),
-            Selection::Except(names) => (commands.except(), names),
+            Selection::Only(names) => (command_hints.only(), names),
+            Selection::Except(names) => (command_hints.except(), names),
         };
         let needs = self.needs();
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());

@@ -47,7 +47,7 @@ impl PlanRun<'_> {
     fn will_be_read(&self, index: usize) -> bool {
         let graph = &self.context.graph;
         let (node, record) = (&graph.nodes[index], self.results.records.at(index));
-        if *node.age != Age::Always || self.is_left_out(index) || graph.open.holds(index) {
+        if *node.age != Age::Always || self.is_left_out(index) || graph.undecided.holds(index) {
             return false;
         }
 

@@ -2,7 +2,7 @@
 //! without a value.
 
 use super::PlanRun;
-use crate::graph::open::{path_of, prefixes};
+use crate::graph::undecided::{path_of, prefixes};
 use crate::run::RunError;
 use pravo_model::Address;
 use pravo_spec::{Obstacle, OpenContainer, SpecErrors, Undecided};
@@ -13,7 +13,7 @@ impl PlanRun<'_> {
     /// the others.
     pub(super) fn check_stuck_containers(&self) -> Result<Vec<String>, RunError> {
         let (graph, results) = (&self.context.graph, &self.results);
-        if graph.open.stuck.is_empty() {
+        if graph.undecided.stuck.is_empty() {
             return Ok(Vec::new());
         }
         let outputs = results.outputs.iter().flat_map(|outputs| outputs.0.keys());
@@ -23,7 +23,7 @@ impl PlanRun<'_> {
         let undeclared = by_path(records.chain(outputs));
         let all = by_path(results.records.sorted().map(|r| r.addr.as_str()));
         let (mut errors, mut warnings) = (SpecErrors::default(), Vec::new());
-        for container in &graph.open.stuck {
+        for container in &graph.undecided.stuck {
             let Undecided::Stuck(obstacle) = &container.undecided else {
                 continue;
             };

@@ -44,7 +44,7 @@ impl PlanRun<'_> {
             _ if self.options.destroys() || graph.index(home).is_some() => false,
             Some(index) => graph.nodes[index].decl.extras.from.contains(home),
             // A later round or apply shows whether the text asks for this move.
-            None => graph.open.contains(record.addr.as_str()),
+            None => graph.undecided.contains(record.addr.as_str()),
         };
         (!stays).then_some(home)
     }
@@ -102,7 +102,7 @@ impl PlanRun<'_> {
         let mut remaining = records.all();
         for (index, record) in planned {
             let is_undone = match index {
-                Some(index) if self.answered[index] || graph.open.holds(index) => false,
+                Some(index) if self.answered[index] || graph.undecided.holds(index) => false,
                 Some(index) => !graph.nodes[index].decl.imports,
                 None => named.contains(&record.addr),
             };

@@ -5,8 +5,8 @@ mod encode;
 mod evaluate;
 mod flags;
 mod fmt;
+mod inputs;
 mod place;
-mod plan;
 mod vet;
 
 pub(crate) use diff::unified;

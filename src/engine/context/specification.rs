@@ -133,7 +133,7 @@ impl Context {
             variables: self.system.clone(),
             modules: self.platform.module_cache_dir(),
             environment: Environment::new(Arc::new(self.clone())),
-            commands: self.commands(),
+            command_hints: self.command_hints(),
             unfinished: false,
             terraform: None,
             test: None,

@@ -289,7 +289,7 @@ impl Context {
         if changes.is_empty() {
             Ok(())
         } else {
-            Err(RunError::stale(is_saved, &changes, &self.commands()))
+            Err(RunError::stale(is_saved, &changes, &self.command_hints()))
         }
     }
 

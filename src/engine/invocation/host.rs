@@ -10,8 +10,8 @@ use std::io::{self, ErrorKind, Read};
 use std::sync::Arc;
 
 impl Host for Invocation {
-    fn commands(&self) -> pravo_model::CommandHints {
-        Self::commands(self)
+    fn command_hints(&self) -> pravo_model::CommandHints {
+        Self::command_hints(self)
     }
 
     fn root(&self) -> String {

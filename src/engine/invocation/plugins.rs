@@ -35,7 +35,7 @@ pub(crate) fn places(invocation: &Invocation) -> Places {
                 .join("providers")
         }),
         lock_file: lock_file(invocation),
-        commands: invocation.commands(),
+        command_hints: invocation.command_hints(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
     }
 }

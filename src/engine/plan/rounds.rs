@@ -125,7 +125,7 @@ impl Project {
                 NextRound::PlanOfRest(rest) if options.leaves_no_work() => {
                     rounds += 1;
                     if !has_worked || rounds == MAX_ROUNDS {
-                        let error = unfinished(&rest, &Context::begin(self).commands());
+                        let error = unfinished(&rest, &Context::begin(self).command_hints());
                         return total.followed_by(Err(error)).map(Some);
                     }
                 }
@@ -140,8 +140,11 @@ impl Project {
     }
 }
 
-fn unfinished(rest: &str, commands: &CommandHints) -> Error {
+fn unfinished(rest: &str, command_hints: &CommandHints) -> Error {
     let summary = format!("work is left that further applies have not finished: {rest}");
-    let help = format!("run {} to see what it waits for", commands.quote("plan"));
+    let help = format!(
+        "run {} to see what it waits for",
+        command_hints.quote("plan")
+    );
     Error::Failed(vec![Diagnostic::error(summary).with_help(help)])
 }

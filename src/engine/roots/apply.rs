@@ -4,8 +4,8 @@
 //! kill, the same command goes on with what is left. A job whose previews have been overtaken makes
 //! new ones itself, in a further round.
 
+use super::connection::OutputExchange;
 use super::handover::HandoverObjects;
-use super::link::OutputExchange;
 use super::marks::MarkOutcome;
 use super::preview::{Preview, Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
@@ -212,7 +212,9 @@ impl Applier<'_> {
             return self.stop(index, error);
         }
 
-        self.exchange.link(index).hand_on(NextOutputs::default());
+        self.exchange
+            .connection(index)
+            .hand_on(NextOutputs::default());
         let has_applied = self.progress(index).applied.is_some();
         let status = if has_applied {
             Status::Applied
@@ -231,9 +233,9 @@ impl Applier<'_> {
 
     fn apply(&self, index: usize) -> AttemptOutcome<RootReport> {
         let Previews { roots, options, .. } = self.previews;
-        let link = self.exchange.link(index);
+        let connection = self.exchange.connection(index);
         roots.emit(index, RootEvent::Applying);
-        let project = roots.members[index].linked(&link);
+        let project = roots.members[index].linked(&connection);
         let options = PlanOptions {
             purpose: Purpose::Apply,
             until_done: true,
@@ -243,7 +245,7 @@ impl Applier<'_> {
         let mut verdict = Verdict::Apply;
         let result = project.plan_and_apply_after(&options, &mut earlier, |planned| {
             // As an error, this ends the attempt with the counts of its earlier parts.
-            if link.awaited().is_some() {
+            if connection.awaited().is_some() {
                 return Err(declined());
             }
             verdict = self.review(index, planned)?;
@@ -256,7 +258,7 @@ impl Applier<'_> {
         self.progress(index).earlier = earlier;
         let result = result.and_then(|it| it.ok_or_else(declined));
         let mut error = self.progress(index).add(result);
-        if let Some(awaited) = link.awaited() {
+        if let Some(awaited) = connection.awaited() {
             return AttemptOutcome::Again(awaited);
         }
         match verdict {
@@ -285,7 +287,7 @@ impl Applier<'_> {
             }
             AttemptOutcome::Blocking
         } else {
-            link.hand_on(NextOutputs::default());
+            connection.hand_on(NextOutputs::default());
             AttemptOutcome::Done
         };
         roots.emit(index, RootEvent::Applied(&report));
@@ -308,7 +310,7 @@ impl Applier<'_> {
         // A reader fails on a state that no apply has written, even if it has no outputs.
         let lacks_state = !plan.outputs.facts.are_recorded && self.has_readers(index);
         needs_apply(plan)
-            || preview.past.has_other_reads
+            || preview.history.has_other_reads
             || has_changed_input
             || lacks_state
             || self.is_overtaken(index)

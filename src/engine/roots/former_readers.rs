@@ -52,7 +52,7 @@ impl Previews<'_> {
     }
 
     fn recorded_read(&self, reader: usize, state: &WrittenState) -> Option<&OutputNames> {
-        let reads = Some(&self.all[reader].past.reads).filter(|it| !it.is_empty())?;
+        let reads = Some(&self.all[reader].history.reads).filter(|it| !it.is_empty())?;
         reads.get(&state.id.key_for(&self.roots.members[reader].project.root))
     }
 
@@ -105,7 +105,7 @@ impl Previews<'_> {
         }
         self.letting_go[writer].remove(&reader);
 
-        if let Some(commit) = &self.all[reader].past.skipped_edit {
+        if let Some(commit) = &self.all[reader].history.skipped_edit {
             let deed = format!(
                 "may take {} off the output {output}, whose object this plan would destroy first",
                 self.roots.dir(reader)

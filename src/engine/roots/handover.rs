@@ -117,12 +117,12 @@ impl HandoverObjects {
         &self,
         other: &Self,
         dir: &str,
-        commands: &CommandHints,
+        command_hints: &CommandHints,
     ) -> Vec<Diagnostic> {
         let forget = format!(
             "have this root forget the object: with a removed block that says destroy = false, or \
              with {}",
-            commands.quote("state rm")
+            command_hints.quote("state rm")
         );
         let forget = forget.as_str();
         const ALONE: &str = "if the object is to go, apply this root first, with -only";

@@ -150,8 +150,12 @@ impl Previews<'_> {
                 match self.number_in_mark(index) {
                     Ok(Some(number)) if number > own => reports[index].status = Status::Superseded,
                     Ok(_) => {
-                        let commands = Context::begin(&self.roots.top).commands();
-                        reports[index].fail(left_behind(own, self.roots.dir(*first), &commands));
+                        let command_hints = Context::begin(&self.roots.top).command_hints();
+                        reports[index].fail(left_behind(
+                            own,
+                            self.roots.dir(*first),
+                            &command_hints,
+                        ));
                     }
                     Err(error) => reports[index].fail(error),
                 }
@@ -187,13 +191,13 @@ fn open_for_mark(context: &Context, root: &MarkInputs) -> Result<State, Error> {
     Ok(opened.state)
 }
 
-fn left_behind(own: u64, upstream: &str, commands: &CommandHints) -> Error {
+fn left_behind(own: u64, upstream: &str, command_hints: &CommandHints) -> Error {
     let summary = format!(
         "a newer job has taken over {upstream} from job {own}, but not this root, which reads it"
     );
     let help = format!(
         "run {} for the newest commit, with all roots",
-        commands.quote("apply -all")
+        command_hints.quote("apply -all")
     );
     Error::Stale(vec![Diagnostic::error(summary).with_help(help)])
 }

@@ -5,9 +5,9 @@
 mod one;
 
 use super::Roots;
+use super::connection::OutputExchange;
 use super::former_readers::RootHistory;
 use super::handover::HandoverObjects;
-use super::link::OutputExchange;
 use super::marks::MarkInputs;
 use super::report::{Report, RootReport, Status};
 use super::survey::{StateWriters, WrittenState};
@@ -41,7 +41,7 @@ pub(super) struct Preview {
     pub(super) report: RootReport,
     pub(super) reads: Reads,
     pub(super) mark_inputs: Option<MarkInputs>,
-    pub(super) past: RootHistory,
+    pub(super) history: RootHistory,
     objects: HandoverObjects,
 }
 
@@ -94,7 +94,7 @@ impl Roots {
                     options,
                     written: &written[index],
                     earlier: &earlier[index],
-                    link: exchange.link(index),
+                    connection: exchange.connection(index),
                 };
                 previewer.run(self.blocked(index, &surveyed[index]))
             },
@@ -130,7 +130,7 @@ impl Roots {
             report: RootReport::blocked(self.members[index].root.clone()),
             reads: reads.clone(),
             mark_inputs: None,
-            past: RootHistory::default(),
+            history: RootHistory::default(),
             objects: HandoverObjects::default(),
         }
     }
@@ -259,9 +259,10 @@ impl Previews<'_> {
             .iter()
             .enumerate()
             .filter(|(other, _)| *other != index);
-        let commands = Context::begin(&self.roots.members[index].project).commands();
-        let conflicts = others
-            .flat_map(|(_, it)| own.conflicts_with(&it.objects, &it.report.root.dir, &commands));
+        let command_hints = Context::begin(&self.roots.members[index].project).command_hints();
+        let conflicts = others.flat_map(|(_, it)| {
+            own.conflicts_with(&it.objects, &it.report.root.dir, &command_hints)
+        });
         Error::failed_if_any(conflicts.collect())
     }
 

@@ -1,7 +1,7 @@
 //! Reads a branch and its base with the same records, for a plan with `-base`.
 
 use super::commits;
-use super::start::PendingRun;
+use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, MergeBase};
@@ -28,14 +28,14 @@ const RECENT_TRANSACTIONS: usize = 100;
 ///
 /// # Errors
 /// Fails if the base can't be found or read, or if others have changed what the branch edits.
-pub(super) fn compare(start: &PendingRun<'_>, reference: &str) -> Result<Branch, Error> {
-    let context = start.context;
-    let root = &start.specification;
-    let state = &start.opened.state;
+pub(super) fn compare(pending_run: &PendingRun<'_>, reference: &str) -> Result<Branch, Error> {
+    let context = pending_run.context;
+    let root = &pending_run.specification;
+    let state = &pending_run.opened.state;
 
     let flag = format!("-base {}", one_line(reference));
     let base = find_base(context, root, reference).map_err(|it| format!("{flag}: {it}"))?;
-    let records = &applied_records(&start.loaded.records);
+    let records = &applied_records(&pending_run.loaded.records);
 
     // The base gets the providers of the branch, whatever it asks for.
     let read = |context: &Context, specification: CachedConfig| -> Result<CommitConfig, Error> {
@@ -177,9 +177,9 @@ fn written_by_branch(
         return Ok(BranchWrites::default());
     }
 
-    let start = TransactionId::bound(began.min(context.now()), CLOCK_SKEW);
+    let pending_run = TransactionId::bound(began.min(context.now()), CLOCK_SKEW);
     let log = context.wait(async {
-        let ids = state.transaction_ids_after(&start).await?;
+        let ids = state.transaction_ids_after(&pending_run).await?;
         state.some_transactions(&ids).await.into_whole()
     })?;
     Ok(BranchWrites::by(&base.origin.commits, &log))

@@ -1,6 +1,6 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
-use super::start::PendingRun;
+use super::pending::PendingRun;
 
 use super::{late_states, load};
 use crate::context::Context;
@@ -81,31 +81,31 @@ impl Checkout {
 /// Fails if a saved plan is stale, and prepares a run for its apply. Returns the plan if other
 /// plans have moved its records since. That alone does not make it stale.
 pub(super) fn check_saved(
-    start: &mut PendingRun<'_>,
+    pending_run: &mut PendingRun<'_>,
     plan: Plan,
     installed: &BTreeMap<String, PluginInfo>,
 ) -> Result<Option<Plan>, Error> {
-    let specification = &start.specification;
-    let records = &mut start.loaded.records;
+    let specification = &pending_run.specification;
+    let records = &mut pending_run.loaded.records;
     let has_moved_records = moves::as_expected(records, &expected(&plan));
     moves::as_planned(records, &plan.carried);
 
     let reasons = why_stale(
         &plan,
         specification,
-        &start.opened.state,
+        &pending_run.opened.state,
         records,
         installed,
     );
     if !reasons.is_empty() {
-        return Err(RunError::stale(true, &reasons, &start.spelling.commands).into());
+        return Err(RunError::stale(true, &reasons, &pending_run.spelling.command_hints).into());
     }
 
     let location = &specification.settings().state;
-    late_states::ask_for(start.context, &plan, records, installed);
-    start.context.check_outputs(location, true)?;
+    late_states::ask_for(pending_run.context, &plan, records, installed);
+    pending_run.context.check_outputs(location, true)?;
 
-    start.options.deciding_values = Some(plan.deciding_values.clone());
+    pending_run.options.deciding_values = Some(plan.deciding_values.clone());
     Ok(has_moved_records.then_some(plan))
 }
 

@@ -10,7 +10,7 @@ mod sources;
 mod unit;
 
 use super::commits;
-use super::start::PendingRun;
+use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
@@ -32,11 +32,11 @@ const MISSING: &str = "unknown";
 /// # Errors
 /// Fails if this job's own text is wrong.
 pub(super) fn replay(
-    start: &PendingRun<'_>,
+    pending_run: &PendingRun<'_>,
     trunk: &TrunkOptions,
     newest: &NewestJobMark,
 ) -> Result<Option<SkippedEffects>, Error> {
-    let holder = start.context.holder();
+    let holder = pending_run.context.holder();
     let Some(commit_range) = trunk.commit_range(&holder, newest) else {
         return Ok(None);
     };
@@ -44,7 +44,7 @@ pub(super) fn replay(
     let own = holder.commit.as_ref().map(|it| it.hash.as_str());
 
     // The states that other commits read are no inputs of this job.
-    let context = &start
+    let context = &pending_run
         .context
         .without_planned_outputs()
         .with_current_outputs();
@@ -53,11 +53,11 @@ pub(super) fn replay(
         .as_ref()
         .ok()
         .and_then(|(_, range)| range.finished.as_deref());
-    let mut replay = Replay::new(&start.loaded, base);
+    let mut replay = Replay::new(&pending_run.loaded, base);
 
     let parents = match &history {
         Ok((git, range)) => {
-            let reader = CommitReader::new(context, start, git, finished.commit.is_none());
+            let reader = CommitReader::new(context, pending_run, git, finished.commit.is_none());
             add_commits(&mut replay, &reader, range, &commit_range)
         }
         Err(_) if commit_range.is_next => return Ok(None),
@@ -80,8 +80,8 @@ pub(super) fn replay(
         return Ok(None);
     }
 
-    let text = start.context.cached_config()?;
-    let installed = commits::providers_for(context, &text, &text, &start.loaded.records)?;
+    let text = pending_run.context.cached_config()?;
+    let installed = commits::providers_for(context, &text, &text, &pending_run.loaded.records)?;
     let text = replay.read(&parents, Box::new(text), installed)?;
     let mut skipped = replay.finish(own, &parents, &text);
 

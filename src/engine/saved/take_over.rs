@@ -26,7 +26,8 @@ pub(super) fn prepare(context: &Context, saved: &mut SavedPlanData) -> Result<()
         return Ok(());
     };
     let context = &context.as_planned(saved);
-    let stale = |reason: &str| Error::from(RunError::stale(true, &[reason], &context.commands()));
+    let stale =
+        |reason: &str| Error::from(RunError::stale(true, &[reason], &context.command_hints()));
 
     let specification = super::load(context, saved)?;
     let (settings, declared) = (specification.settings(), specification.declarations());

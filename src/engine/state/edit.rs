@@ -411,7 +411,7 @@ fn refuse_taken(records: &Records, moves: &[Move], spelling: &Spelling) -> Resul
              record first with {}",
             spelling.of(taken),
             spelling
-                .commands
+                .command_hints
                 .quote(&format!("state rm {}", spelling.argument(taken)))
         )));
     }

@@ -88,7 +88,7 @@ impl StateFile {
             &records,
             &outputs,
             &self.tfstate_extras,
-            &context.commands(),
+            &context.command_hints(),
         )?;
 
         let place = &self.place;

@@ -166,7 +166,7 @@ impl Storage {
             seen: seen::load(&file)?,
             seen_file: file.display().to_string(),
             now: self.now(),
-            commands: self.commands(),
+            command_hints: self.command_hints(),
         })
     }
 

@@ -182,10 +182,10 @@ impl TestScript for CueTest {
         may_apply
     }
 
-    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
+    fn judge(&self, step: usize, stage: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
         let written = &self.test.runs[step];
         if let Some(code) = &written.error {
-            let mistakes = ending.errors.iter().flat_map(Diagnostic::mistakes);
+            let mistakes = stage.errors.iter().flat_map(Diagnostic::mistakes);
             let codes = Vec::from_iter(mistakes.filter_map(Diagnostic::code));
             if codes.contains(&code.as_str()) {
                 return Ok(());
@@ -199,8 +199,8 @@ impl TestScript for CueTest {
             verdict.failures.push(missing.at(written.position.as_ref()));
         }
 
-        verdict.errors = ending.errors;
-        let Some(run) = ending
+        verdict.errors = stage.errors;
+        let Some(run) = stage
             .run
             .filter(|_| verdict.errors.is_empty() && written.has_values)
         else {

@@ -73,12 +73,12 @@ impl Runner<'_> {
             .err()
             .map(|it| it.diagnostics().to_vec())
             .unwrap_or_default();
-        let ending = RunStage {
+        let stage = RunStage {
             run: run.as_ref(),
             is_planned,
             errors: errors.clone(),
         };
-        if let Err(error) = script.judge(index, ending, &mut verdict) {
+        if let Err(error) = script.judge(index, stage, &mut verdict) {
             verdict.errors = [&errors, error.diagnostics()].concat();
         }
 

@@ -42,7 +42,7 @@ pub(super) trait TestScript: Sync {
     }
 
     /// Decides which errors of a run were expected, and checks its assertions.
-    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error>;
+    fn judge(&self, step: usize, stage: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error>;
 }
 
 /// The facts about a run that the runner needs.

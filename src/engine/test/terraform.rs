@@ -131,12 +131,12 @@ impl TestScript for File {
         })
     }
 
-    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
+    fn judge(&self, step: usize, stage: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
         let RunStage {
             run,
             is_planned,
             mut errors,
-        } = ending;
+        } = stage;
         let Some(run) = run.filter(|_| is_planned || !self.steps[step].applies) else {
             if self.steps[step].applies && self.file.runs[step].expects_failures() {
                 errors.push(Diagnostic::warning(

@@ -46,7 +46,7 @@ pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
     tfstate_extras: &TfstateExtras,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Result<Export, String> {
     let names = Names::of(
         records
@@ -82,7 +82,7 @@ pub(crate) fn export(
         check_one_provider(
             block,
             instances.iter().map(|(_, it)| (*it, provider(it))),
-            commands,
+            command_hints,
         )?;
     }
 
@@ -142,7 +142,7 @@ pub(crate) fn export(
 fn check_one_provider<'a>(
     block: &InstanceName,
     instances: impl Iterator<Item = (&'a Record, ProviderName)>,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Result<(), String> {
     let mut configurations =
         instances.map(|(record, name)| (record, ProviderName { each: None, ..name }));
@@ -159,7 +159,7 @@ fn check_one_provider<'a>(
             first.origin.provider_key,
             other.addr,
             other.origin.provider_key,
-            commands.quote("state mv")
+            command_hints.quote("state mv")
         )),
     }
 }

@@ -56,7 +56,7 @@ impl HttpClient<'_> {
         loop {
             match self.exchange_once(call) {
                 Ok(reply) => return Ok(reply),
-                Err(fault) => self.wait(&mut retries, fault)?,
+                Err(request_error) => self.wait(&mut retries, request_error)?,
             }
         }
     }
@@ -119,7 +119,7 @@ fn read_reply(
     response: Response,
 ) -> Result<HttpResponse, RequestError> {
     let refusal = refused(&call.url, &response, CredentialScope::None, false);
-    if refusal.again != Retryable::Never {
+    if refusal.retryable != Retryable::Never {
         return Err(refusal);
     }
 

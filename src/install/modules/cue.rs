@@ -108,7 +108,7 @@ impl CueModuleRequest<'_> {
         if pinned.is_some_and(|it| it != hash) {
             let problem = not_as_locked(
                 &format!("the files in {directory} differ from those"),
-                &installer.options.plugins.commands,
+                &installer.options.plugins.command_hints,
             );
             return Err(InstallError::ChecksumMismatch(format!(
                 "{problem}, and otherwise remove that directory"
@@ -175,7 +175,7 @@ impl CueModuleRequest<'_> {
         if pinned.is_some_and(|it| it != hash) {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
                 "the files in the registry differ from those",
-                &installer.options.plugins.commands,
+                &installer.options.plugins.command_hints,
             )));
         }
 

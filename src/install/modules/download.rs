@@ -42,7 +42,7 @@ pub(super) fn fetch(
                 pin.commit.as_deref(),
                 directory,
                 environment,
-                &installer.options.plugins.commands,
+                &installer.options.plugins.command_hints,
             )?);
         }
         Package::Http(url) => {

@@ -39,7 +39,7 @@ pub(super) fn check_out(
     locked: Option<&str>,
     directory: &Path,
     environment: &[(OsString, OsString)],
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Result<String, InstallError> {
     let mut url = url.clone();
     let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());
@@ -65,14 +65,14 @@ pub(super) fn check_out(
         (Some(tagged), Some(locked)) if tagged != locked => {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
                 &format!("the tag {name} has moved away from the commit"),
-                commands,
+                command_hints,
             )));
         }
         (Some(tagged), _) => tagged,
         (None, Some(locked)) => git.commit_of(locked).ok_or_else(|| {
             InstallError::NotFound(not_as_locked(
                 "the repository no longer has the commit",
-                commands,
+                command_hints,
             ))
         })?,
         (None, None) => git

@@ -93,11 +93,11 @@ impl HttpState {
             body: body.into_bytes(),
             retries: self.retries,
         };
-        let reply = self.client.exchange(&call)?;
-        if expected.contains(&reply.status) {
-            Ok(reply)
+        let response = self.client.exchange(&call)?;
+        if expected.contains(&response.status) {
+            Ok(response)
         } else {
-            Err(unexpected(&call, &reply, LOGIN_ADVICE))
+            Err(unexpected(&call, &response, LOGIN_ADVICE))
         }
     }
 
@@ -113,23 +113,23 @@ impl StateServer for HttpState {
             method: Method::GET,
             url: self.update.url.clone(),
         };
-        let reply = self.send(from, String::new(), &[200, 204, 404])?;
-        if reply.status != 200 && reply.has_lost_login {
+        let response = self.send(from, String::new(), &[200, 204, 404])?;
+        if response.status != 200 && response.has_lost_login {
             return Err(ServerError::Failed(format!(
                 "{} sends on to another host, which gets no credentials and shows no state; name that \
                  host in address",
                 shown(&self.update.url)
             )));
         }
-        Ok((reply.status == 200).then_some(reply.body))
+        Ok((response.status == 200).then_some(response.body))
     }
 
     fn lock(&self, own: &LockInfo) -> Result<LockInfo, ServerError> {
         let [take, _] = self.locking()?;
-        let reply = self.send(take, own.to_text(), &[200, 409, 423])?;
-        Ok(match reply.status {
+        let response = self.send(take, own.to_text(), &[200, 409, 423])?;
+        Ok(match response.status {
             200 => own.clone(),
-            _ => LockInfo::parse(&reply.body),
+            _ => LockInfo::parse(&response.body),
         })
     }
 

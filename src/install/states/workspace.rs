@@ -371,21 +371,21 @@ impl Api {
 
     /// Sends a request, and fails unless its status is one of those `expected`.
     fn send(&self, call: &HttpRequest<'_>, expected: &[u16]) -> Result<HttpResponse, ServerError> {
-        let reply = self.client.exchange(call)?;
-        if expected.contains(&reply.status) {
-            return Ok(reply);
+        let response = self.client.exchange(call)?;
+        if expected.contains(&response.status) {
+            return Ok(response);
         }
         let advice = format!("is the token for {} still valid?", self.host);
-        Err(unexpected(call, &reply, &advice))
+        Err(unexpected(call, &response, &advice))
     }
 
     /// Reads a document. Returns `None` if the server does not show it.
     fn get(&self, url: Url) -> Result<Option<Value>, ServerError> {
-        let reply = self.send(&self.call(Method::GET, url, &Value::Null), &[200, 404])?;
-        if reply.status == 404 {
+        let response = self.send(&self.call(Method::GET, url, &Value::Null), &[200, 404])?;
+        if response.status == 404 {
             return Ok(None);
         }
-        serde_json::from_slice(&reply.body)
+        serde_json::from_slice(&response.body)
             .map(Some)
             .map_err(|_| self.odd_answer("JSON"))
     }

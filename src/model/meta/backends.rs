@@ -19,7 +19,7 @@ pub struct BackendSetting {
     /// The value that it has if nothing sets it, for a backend that is no bucket.
     pub default: Option<&'static str>,
     /// Says if pravo uses, ignores or refuses it.
-    pub purpose: SettingSupport,
+    pub support: SettingSupport,
 }
 
 /// The type of a [`BackendSetting`].
@@ -364,13 +364,13 @@ const fn refused(name: &'static str, advice: &'static str) -> BackendSetting {
 }
 
 impl BackendSetting {
-    const fn new(name: &'static str, kind: SettingKind, purpose: SettingSupport) -> Self {
+    const fn new(name: &'static str, kind: SettingKind, support: SettingSupport) -> Self {
         Self {
             name,
             kind,
             variables: &[],
             default: None,
-            purpose,
+            support,
         }
     }
 

@@ -41,7 +41,7 @@ impl Cloud {
         };
         all.into_iter()
             .flatten()
-            .filter(|setting| setting.purpose == SettingSupport::Access && setting.kind != List)
+            .filter(|setting| setting.support == SettingSupport::Access && setting.kind != List)
     }
 
     /// Returns the one of these settings that has a name.

@@ -2,7 +2,7 @@
 
 use super::groups::{Barrier, barriers};
 use super::outages::{self, Outage};
-use super::through::through;
+use super::transitive::through;
 use super::{Edges, Graph, closure, components, sorted};
 use pravo_model::Address;
 use std::collections::HashMap;

@@ -15,7 +15,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 /// Both sides take turns in OpenTofu's order, in which null is last. So `{subnet = "a", ip = "x"}`
 /// gets its prior element before `{subnet = "a"}` can take it, which would fit any `ip`.
 pub(super) fn counterparts<'a>(
-    members: ObjectSchema<'a>,
+    object_schema: ObjectSchema<'a>,
     prior: &'a [Data],
     configured: &[Data],
 ) -> Vec<Option<&'a Data>> {
@@ -24,12 +24,12 @@ pub(super) fn counterparts<'a>(
         return found;
     }
 
-    let kind = members.implied_type();
+    let kind = object_schema.implied_type();
     let order = set_order::indexes_of(prior, &kind).into_iter();
-    let mut olds = PriorSet::new(members, order.map(|index| &prior[index]));
+    let mut olds = PriorSet::new(object_schema, order.map(|index| &prior[index]));
     for index in set_order::indexes_of(configured, &kind) {
         let new = &configured[index];
-        found[index] = olds.take_first(new, |old| is_unchanged(members, old, new));
+        found[index] = olds.take_first(new, |old| is_unchanged(object_schema, old, new));
     }
     found
 }
@@ -39,7 +39,7 @@ type Index = HashMap<u64, VecDeque<usize>>;
 
 /// The prior elements of a set, each of which is handed out once.
 pub(super) struct PriorSet<'a> {
-    members: ObjectSchema<'a>,
+    object_schema: ObjectSchema<'a>,
     /// An element is `None` once it is taken.
     elements: Vec<Option<&'a Data>>,
     /// An index for each combination of attributes that was asked for.
@@ -48,11 +48,11 @@ pub(super) struct PriorSet<'a> {
 
 impl<'a> PriorSet<'a> {
     pub(super) fn new(
-        members: ObjectSchema<'a>,
+        object_schema: ObjectSchema<'a>,
         elements: impl IntoIterator<Item = &'a Data>,
     ) -> Self {
         Self {
-            members,
+            object_schema,
             elements: elements.into_iter().map(Some).collect(),
             indexes: HashMap::new(),
         }
@@ -64,7 +64,7 @@ impl<'a> PriorSet<'a> {
         configured: &Data,
         fits: impl Fn(&Data) -> bool,
     ) -> Option<&'a Data> {
-        let names = deciding_names(self.members, configured);
+        let names = deciding_names(self.object_schema, configured);
         let wanted = hash_of(configured, &names);
         let index = self.indexes.entry(names);
         let index = index.or_insert_with_key(|names| index_by(&self.elements, names));
@@ -77,13 +77,16 @@ impl<'a> PriorSet<'a> {
 }
 
 /// Returns the attributes in which a counterpart of `configured` must be identical.
-fn deciding_names<'a>(members: ObjectSchema<'a>, configured: &Data) -> Vec<&'a str> {
+fn deciding_names<'a>(object_schema: ObjectSchema<'a>, configured: &Data) -> Vec<&'a str> {
     let is_plain = |kind: &AttributeKind| match kind {
         AttributeKind::Value(of) => !of.has_dynamic(),
         AttributeKind::Nested(..) => false,
     };
 
-    let plain = members.attributes.iter().filter(|it| is_plain(&it.kind));
+    let plain = object_schema
+        .attributes
+        .iter()
+        .filter(|it| is_plain(&it.kind));
     plain
         .filter(|it| !may_differ(it, inside(configured, &it.name)))
         .map(|it| it.name.as_str())
@@ -118,7 +121,7 @@ fn hash_of(object: &Data, names: &[&str]) -> u64 {
 
 /// Returns true if `old` differs only where the configuration leaves a value to the provider, or
 /// has added an object. The objects of a nested type count as blocks do, even if they are computed.
-fn is_unchanged(members: ObjectSchema<'_>, old: &Data, configured: &Data) -> bool {
+fn is_unchanged(object_schema: ObjectSchema<'_>, old: &Data, configured: &Data) -> bool {
     match (old, configured) {
         (Data::Null, _) => return true,
         (_, Data::Null) => return false,
@@ -134,17 +137,18 @@ fn is_unchanged(members: ObjectSchema<'_>, old: &Data, configured: &Data) -> boo
     let keeps_objects = |(name, nesting, inner)| {
         are_unchanged(nesting, inner, inside(old, name), inside(configured, name))
     };
-    members.attributes.iter().all(keeps_value) && members.nested().all(keeps_objects)
+    object_schema.attributes.iter().all(keeps_value) && object_schema.nested().all(keeps_objects)
 }
 
 /// Returns true if each prior object of a block or nested attribute is still there, unchanged.
 fn are_unchanged(
     nesting: Nesting,
-    members: ObjectSchema<'_>,
+    object_schema: ObjectSchema<'_>,
     old: &Data,
     configured: &Data,
 ) -> bool {
-    let is_kept = |old, new: Option<&Data>| new.is_some_and(|new| is_unchanged(members, old, new));
+    let is_kept =
+        |old, new: Option<&Data>| new.is_some_and(|new| is_unchanged(object_schema, old, new));
 
     match (nesting, old.untyped()) {
         (Nesting::Set, _) => old.means(configured),

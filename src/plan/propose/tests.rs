@@ -163,9 +163,9 @@ fn the_elements_of_a_large_set_are_found_and_not_searched() {
         priors.push(prior);
     }
 
-    let members = ObjectSchema::of(&attributes);
+    let object_schema = ObjectSchema::of(&attributes);
     let compared = Cell::new(0);
-    let mut set = PriorSet::new(members, &priors);
+    let mut set = PriorSet::new(object_schema, &priors);
     for element in &configured {
         set.take_first(element, |_| {
             compared.set(compared.get() + 1);
@@ -174,7 +174,7 @@ fn the_elements_of_a_large_set_are_found_and_not_searched() {
     }
 
     let mut proposed = list(&configured);
-    inherit_each(Nesting::Set, members, &list(&priors), &mut proposed);
+    inherit_each(Nesting::Set, object_schema, &list(&priors), &mut proposed);
     expected.sort();
     assert_eq!(proposed, Data::List(expected));
     assert!(compared.get() <= 300, "{}", compared.get());

@@ -1,7 +1,7 @@
 //! Chooses the changes of a plan that one apply makes.
 
 use super::SavedPlanData;
-use crate::uses::UsageGraph;
+use crate::usage::UsageGraph;
 use crate::{Action, Change, Plan};
 use pravo_model::{Address, Mode};
 use std::collections::{BTreeMap, BTreeSet};

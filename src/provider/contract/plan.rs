@@ -27,7 +27,7 @@ pub fn check_plan(typed: Typed<'_>, prior: &Data, config: &Data, planned: &Data)
         prior: &prior,
         config: &config,
     };
-    let mismatches = request.block(block.members()).mismatches(&planned);
+    let mismatches = request.block(block.object_schema()).mismatches(&planned);
 
     let mut report = Report(Violation::all(mismatches, describe));
     report_write_only(&mut report, block, &planned);
@@ -57,7 +57,7 @@ impl<'a> Request<'a> {
         *self.config.untyped() == Data::Unknown
     }
 
-    fn object(self, members: ObjectSchema<'a>) -> Pattern<'a> {
+    fn object(self, object_schema: ObjectSchema<'a>) -> Pattern<'a> {
         let attribute = |it: &'a Attribute| (&*it.name, self.entry(&it.name).attribute(it));
         let blocks = |it: &'a NestedBlock| (&*it.name, self.entry(&it.name).blocks(it));
 
@@ -65,10 +65,10 @@ impl<'a> Request<'a> {
             Data::Null => Pattern::only(&Data::Null, NOT_CONFIGURED),
             Data::Unknown => self.or_prior(Pattern::only(&Data::Unknown, DIFFERS)),
             _ => {
-                let attributes = members.attributes.iter().map(attribute);
+                let attributes = object_schema.attributes.iter().map(attribute);
                 Pattern::Object(
                     attributes
-                        .chain(members.blocks.iter().map(blocks))
+                        .chain(object_schema.blocks.iter().map(blocks))
                         .collect(),
                 )
             }
@@ -103,25 +103,26 @@ impl<'a> Request<'a> {
         }
     }
 
-    fn block(self, members: ObjectSchema<'a>) -> Pattern<'a> {
+    fn block(self, object_schema: ObjectSchema<'a>) -> Pattern<'a> {
         if self.is_unknown() {
             return Pattern::only(&Data::Unknown, OTHER_BLOCKS);
         }
-        self.object(members).except(&Data::Unknown, UNKNOWN_BLOCK)
+        self.object(object_schema)
+            .except(&Data::Unknown, UNKNOWN_BLOCK)
     }
 
     fn blocks(self, nested: &'a NestedBlock) -> Pattern<'a> {
-        let members = nested.block.members();
+        let object_schema = nested.block.object_schema();
         let pattern = match nested.nesting {
-            Nesting::Single | Nesting::Group => return self.block(members),
-            _ if self.is_unknown() => return self.block(members),
+            Nesting::Single | Nesting::Group => return self.block(object_schema),
+            _ if self.is_unknown() => return self.block(object_schema),
 
             // The blocks of a set can't be paired with the configured ones.
             Nesting::Set if self.config.elements().contains(&Data::Unknown) => Pattern::Any,
             Nesting::Set => {
                 Pattern::SetOf(Box::new(Pattern::Any.except(&Data::Unknown, UNKNOWN_BLOCK)))
             }
-            nesting => self.repeat(nesting, |it| it.block(members)),
+            nesting => self.repeat(nesting, |it| it.block(object_schema)),
         };
 
         pattern

@@ -251,7 +251,7 @@ fn directory(config: &str) -> (tempfile::TempDir, Options) {
         }],
         reattach: None,
         lock_file: crate::lock::LockFile::Own,
-        commands: Default::default(),
+        command_hints: Default::default(),
         checksums: None,
         root: directory.path().join("root"),
     };

@@ -99,14 +99,14 @@ fn places(report: &Report) -> impl Iterator<Item = Pos> {
 pub(crate) struct Invocation {
     /// The directory to which the names of files are relative.
     pub(crate) directory: String,
-    pub(crate) commands: CommandHints,
+    pub(crate) command_hints: CommandHints,
 }
 
 impl Invocation {
     pub(crate) fn of(options: &LoadOptions) -> Self {
         Self {
             directory: options.root.to_string_lossy().into_owned(),
-            commands: options.commands.clone(),
+            command_hints: options.command_hints.clone(),
         }
     }
 }
@@ -203,7 +203,7 @@ pub(crate) fn evaluating(
     if hidden > FEW_LINES {
         text.push_str(&format!(
             "{hidden} more lines of positions: {}",
-            invocation.commands.quote("cue vet")
+            invocation.command_hints.quote("cue vet")
         ));
     }
     Diagnostic::group(EVALUATING, text.trim_end_matches('\n'), mistakes).into()

@@ -177,7 +177,7 @@ fn package_with(
         modules: options.modules.clone(),
         strict: true,
         tests: options.test.is_some(),
-        install_command: Some(options.commands.quote("init")),
+        install_command: Some(options.command_hints.quote("init")),
         ..Request::default()
     };
 

@@ -112,7 +112,7 @@ impl Loader {
             let source = sources
                 .iter()
                 .find(|it| it.module.key == name)
-                .ok_or_else(|| unnamed(name, &options.commands))?;
+                .ok_or_else(|| unnamed(name, &options.command_hints))?;
             modules.insert(name.to_owned(), Arc::new(self.load(source)?));
         }
 
@@ -190,13 +190,13 @@ pub(crate) fn inside(
     message.at(position)
 }
 
-fn unnamed(name: &str, commands: &CommandHints) -> Diagnostic {
+fn unnamed(name: &str, command_hints: &CommandHints) -> Diagnostic {
     Diagnostic::error(format!(
         "the module {name} is imported, but $settings.modules has no entry for it"
     ))
     .with_help(format!(
         "add $settings: modules: {name:?}: source: \"…\", and run {}",
-        commands.quote("init")
+        command_hints.quote("init")
     ))
 }
 

@@ -152,7 +152,7 @@ pub struct LoadOptions {
     /// The run of a test that the root is loaded for.
     pub test: Option<crate::suite::Setup>,
     /// The flags for the commands that errors suggest.
-    pub commands: pravo_model::CommandHints,
+    pub command_hints: pravo_model::CommandHints,
 }
 
 /// Facts about a node or an ephemeral value beyond its declaration.

@@ -41,7 +41,7 @@ impl Cache {
             environment: _,
             terraform: _,
             called: _,
-            commands: _,
+            command_hints: _,
             unfinished,
         } = options;
         let key = format!(

@@ -40,7 +40,7 @@ impl Root {
             terraform: None,
             test: None,
             called: None,
-            commands: Default::default(),
+            command_hints: Default::default(),
             root: self.at("root"),
             tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
             variables: None,

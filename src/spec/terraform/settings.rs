@@ -87,7 +87,7 @@ pub(super) fn declare(
     if !backend.is_state_named {
         let tfstate = backend.place.tfstate.as_ref();
         declared.settings.state = tfstate
-            .ok_or_else(|| unsupported(&backend, declared.settings.file(), &options.commands))?
+            .ok_or_else(|| unsupported(&backend, declared.settings.file(), &options.command_hints))?
             .state_beside(host);
     }
     declared.settings.backend = Some(backend);
@@ -111,13 +111,13 @@ pub(super) fn declare_for_test(
     Ok(written)
 }
 
-fn unsupported(backend: &Backend, file: &str, commands: &CommandHints) -> SpecErrors {
+fn unsupported(backend: &Backend, file: &str, command_hints: &CommandHints) -> SpecErrors {
     let kind = &backend.place.kind;
     let help = format!(
         "try a pulled copy of the state with {}; to apply, set state in {file}, and \
          give the copy to {}",
-        commands.quote("plan -state=COPY"),
-        commands.quote("state import-tfstate")
+        command_hints.quote("plan -state=COPY"),
+        command_hints.quote("state import-tfstate")
     );
     Diagnostic::error(format!("pravo does not support the backend {kind} yet"))
         .with_code("unsupported")

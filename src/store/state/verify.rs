@@ -161,17 +161,17 @@ impl State {
     pub async fn verify(&self) -> Result<VerifyReport, Error> {
         let (mut log, mut round) = (self.salvage_log().await?, 1);
         loop {
-            let mut verified = self.verify_against(&log.whole).await?;
-            if !verified.findings.is_empty() && round < ROUNDS {
+            let mut report = self.verify_against(&log.whole).await?;
+            if !report.findings.is_empty() && round < ROUNDS {
                 let again = self.salvage_log().await?;
                 if again.whole != log.whole {
                     (log, round) = (again, round + 1);
                     continue;
                 }
             }
-            self.add_damaged(&mut verified, log.damaged).await?;
-            verified.findings.sort_by(|a, b| a.key.cmp(&b.key));
-            return Ok(verified);
+            self.add_damaged(&mut report, log.damaged).await?;
+            report.findings.sort_by(|a, b| a.key.cmp(&b.key));
+            return Ok(report);
         }
     }
 
@@ -183,13 +183,13 @@ impl State {
         let history = History::of(log);
         let records = self.salvage_records().await?;
         let policies = self.salvage_policies().await?;
-        let mut verified = VerifyReport {
+        let mut report = VerifyReport {
             records: records.whole.len(),
             policies: policies.whole.values().filter(|p| !p.removed).count(),
             transactions: log.len(),
             ..VerifyReport::default()
         };
-        verified.check_records(&history, &records.whole);
+        report.check_records(&history, &records.whole);
         let damaged = BTreeSet::from_iter(records.damaged.iter().map(|(key, _)| key));
         // A plan logs its moves when it ends, and may have been killed or still run.
         let all = records.whole.values();
@@ -197,25 +197,25 @@ impl State {
             all.filter(|stored| stored.txn.as_ref().is_some_and(|txn| !history.has(txn)));
         let moved = BTreeSet::from_iter(unlogged.flat_map(|stored| &stored.extras.moved_from));
         let seen = self.objects.seal().map(|seal| seal.records_seen());
-        verified.check_missing(&history, seen.unwrap_or_default(), |addr| {
+        report.check_missing(&history, seen.unwrap_or_default(), |addr| {
             records.whole.contains_key(addr)
                 || moved.contains(addr)
                 || damaged.contains(&record_key(addr))
         });
-        verified.check_policies(&history, &policies);
-        self.add_damaged(&mut verified, records.damaged).await?;
-        self.add_damaged(&mut verified, policies.damaged).await?;
+        report.check_policies(&history, &policies);
+        self.add_damaged(&mut report, records.damaged).await?;
+        self.add_damaged(&mut report, policies.damaged).await?;
         let outputs = self.outputs().await.map(drop);
         let newest = self.newest().await.map(drop);
         for (key, read) in [(OUTPUTS, outputs), (NEWEST, newest)] {
             match read {
                 Err(error) if error.is_damage() => {
-                    verified.add(key.to_owned(), Problem::Damaged, error.to_string());
+                    report.add(key.to_owned(), Problem::Damaged, error.to_string());
                 }
                 read => read?,
             }
         }
-        for finding in &mut verified.findings {
+        for finding in &mut report.findings {
             let all = if finding.key.starts_with(POLICIES) {
                 &history.policies
             } else {
@@ -224,12 +224,12 @@ impl State {
             let last = finding.addr.as_ref().and_then(|addr| all.get(addr));
             finding.logged = last.map_or(0, |last| last.revision);
         }
-        Ok(verified)
+        Ok(report)
     }
 
     async fn add_damaged(
         &self,
-        verified: &mut VerifyReport,
+        report: &mut VerifyReport,
         damaged: Vec<(String, Error)>,
     ) -> Result<(), Error> {
         for (key, error) in damaged {
@@ -240,7 +240,7 @@ impl State {
                 }
                 _ => Problem::Damaged,
             };
-            verified.add(key, problem, error.to_string());
+            report.add(key, problem, error.to_string());
         }
         Ok(())
     }

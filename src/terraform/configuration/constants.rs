@@ -47,7 +47,7 @@ impl<'a> Constants<'a> {
                 .invalid("this value has to be known before a plan");
             return Err(error.with_help(format!(
                 "give the variables that it reads their values, also for {}",
-                self.host().commands().quote("init")
+                self.host().command_hints().quote("init")
             )));
         }
         Ok(value)

@@ -45,7 +45,7 @@ impl Evaluation {
             parts: Vec::new(),
             names: Vec::new(),
         };
-        walk.skip_sensitive(schema.members());
+        walk.skip_sensitive(schema.object_schema());
         walk.content(&block.content, instance.owner.as_ref()?, &has_secret);
 
         let text = serde_json::json!([walk.parts, walk.names]).to_string();
@@ -75,10 +75,10 @@ struct Place<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn skip_sensitive(&mut self, members: ObjectSchema<'a>) {
-        let sensitive = members.attributes.iter().filter(|it| it.sensitive);
+    fn skip_sensitive(&mut self, object_schema: ObjectSchema<'a>) {
+        let sensitive = object_schema.attributes.iter().filter(|it| it.sensitive);
         self.skipped.extend(sensitive.map(|it| it.name.as_str()));
-        for (_, _, inner) in members.nested() {
+        for (_, _, inner) in object_schema.nested() {
             self.skip_sensitive(inner);
         }
     }

@@ -24,8 +24,8 @@ pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -
     let mut best = outcome(asked, object, &draft.config()).await;
 
     // Schemas do not say which attributes conflict, so a group that is refused is halved.
-    let wanted = [draft.computed(), draft.zeros()].concat();
-    let mut groups = vec![&wanted[..]];
+    let desired_config = [draft.computed(), draft.zeros()].concat();
+    let mut groups = vec![&desired_config[..]];
     while let Some(group) = groups.pop().filter(|group| !group.is_empty()) {
         let larger = draft.with(group);
         let found = outcome(asked, object, &larger.config()).await;
@@ -60,11 +60,11 @@ pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -
 }
 
 async fn outcome(asked: &ResourceClient<'_>, object: &Object, config: &Data) -> Outcome {
-    let wanted = DesiredConfig::exactly(config);
-    match asked.propose(object, false, wanted).await {
-        Ok(proposal) => Outcome::Changes(distance(&object.data, &proposal.planned)),
-        Err(problem) => {
-            let diagnostics = problem.diagnostics().into_iter();
+    let desired_config = DesiredConfig::exactly(config);
+    match asked.propose(object, false, desired_config).await {
+        Ok(provider_plan) => Outcome::Changes(distance(&object.data, &provider_plan.planned)),
+        Err(plugin_error) => {
+            let diagnostics = plugin_error.diagnostics().into_iter();
             Outcome::Errors(
                 diagnostics
                     .filter(|d| d.severity == Severity::Error)

@@ -1,7 +1,7 @@
 //! Encodes values in the output formats of `cue`.
 
 use super::flags::{CueCommand, Flags};
-use super::plan::{CueInputs, Item};
+use super::inputs::{CueInputs, Item};
 use pravo_cue::builtin::Data;
 use pravo_cue::eval::value::{Data as Of, Val};
 use pravo_cue::print::{
@@ -76,30 +76,30 @@ fn scope(text: &str) -> Result<Encoding, String> {
 
 /// Encodes a value, or returns the errors that prevent that.
 pub(super) fn encode(
-    plan: &mut CueInputs,
-    word: CueCommand,
+    inputs: &mut CueInputs,
+    command: CueCommand,
     flags: &Flags,
     item: &Item,
     encoding: Encoding,
 ) -> Result<Vec<u8>, Vec<Report>> {
     let value = Val::bare(Of::Vertex(item.value));
     match encoding {
-        Encoding::Cue => cue(plan, word, flags, item, value).map(String::into_bytes),
+        Encoding::Cue => cue(inputs, command, flags, item, value).map(String::into_bytes),
         Encoding::Yaml => {
-            let data = data(plan, item, value, DataStyle { literals: true })?;
+            let data = data(inputs, item, value, DataStyle { literals: true })?;
             Ok(write_yaml(&data).into_bytes())
         }
         Encoding::Toml => {
-            let data = data(plan, item, value, DataStyle::default())?;
+            let data = data(inputs, item, value, DataStyle::default())?;
             let text = write_toml(&data).map_err(|text| vec![unplaced(text)])?;
             Ok(text.into_bytes())
         }
         Encoding::Text | Encoding::Binary => {
-            let data = data(plan, item, value, DataStyle::default())?;
-            raw(plan, item, &data, encoding)
+            let data = data(inputs, item, value, DataStyle::default())?;
+            raw(inputs, item, &data, encoding)
         }
         _ => {
-            let data = data(plan, item, value, DataStyle::default())?;
+            let data = data(inputs, item, value, DataStyle::default())?;
             if let Some(text) = no_json(&data) {
                 return Err(vec![unplaced(text.to_owned())]);
             }
@@ -115,18 +115,18 @@ pub(super) fn encode(
 }
 
 fn cue(
-    plan: &mut CueInputs,
-    word: CueCommand,
+    inputs: &mut CueInputs,
+    command: CueCommand,
     flags: &Flags,
     item: &Item,
     value: Val,
 ) -> Result<String, Vec<Report>> {
-    let package = plan.ev.package_id(item.package).to_owned();
+    let package = inputs.ev.package_id(item.package).to_owned();
     let concrete = flags.concrete == Some(true);
     let clause = flags.package.clone();
-    let (profile, style) = match word {
+    let (profile, style) = match command {
         CueCommand::Export | CueCommand::Def => {
-            let printed = match word {
+            let printed = match command {
                 CueCommand::Def => Profile::def(&package),
                 _ => Profile::export(&package),
             };
@@ -168,16 +168,21 @@ fn cue(
             )
         }
     };
-    print_value(&mut plan.ev, value, &profile, style).map_err(|e| plan.ev.reports(e))
+    print_value(&mut inputs.ev, value, &profile, style).map_err(|e| inputs.ev.reports(e))
 }
 
-fn data(plan: &CueInputs, item: &Item, value: Val, style: DataStyle) -> Result<Data, Vec<Report>> {
-    match to_data(&plan.ev, value, style) {
+fn data(
+    inputs: &CueInputs,
+    item: &Item,
+    value: Val,
+    style: DataStyle,
+) -> Result<Data, Vec<Report>> {
+    match to_data(&inputs.ev, value, style) {
         Ok(data) => Ok(data),
-        Err(DataError::Error(e)) => Err(plan.ev.reports_of(item.value, e)),
-        Err(DataError::NotData(e)) if e.incomplete => Err(vec![report(plan, item, e.text)]),
+        Err(DataError::Error(e)) => Err(inputs.ev.reports_of(item.value, e)),
+        Err(DataError::NotData(e)) if e.incomplete => Err(vec![report(inputs, item, e.text)]),
         Err(DataError::NotData(e)) => Err(vec![Report {
-            path: labels(plan, plan.ev.deref(e.vertex)),
+            path: labels(inputs, inputs.ev.deref(e.vertex)),
             ..unplaced(e.text)
         }]),
     }
@@ -213,14 +218,14 @@ fn unplaced(message: String) -> Report {
     }
 }
 
-fn labels(plan: &CueInputs, v: pravo_cue::eval::vertex::VId) -> Vec<String> {
-    let path = plan.ev.path(v);
-    path.iter().map(|l| plan.ev.label_text(*l)).collect()
+fn labels(inputs: &CueInputs, v: pravo_cue::eval::vertex::VId) -> Vec<String> {
+    let path = inputs.ev.path(v);
+    path.iter().map(|l| inputs.ev.label_text(*l)).collect()
 }
 
 /// Builds an error at the path of a value.
-fn report(plan: &CueInputs, item: &Item, message: String) -> Report {
-    let mut positions = plan.ev.positions(item.value);
+fn report(inputs: &CueInputs, item: &Item, message: String) -> Report {
+    let mut positions = inputs.ev.positions(item.value);
     let primary = if positions.is_empty() {
         pravo_cue::syntax::source::Pos::NONE
     } else {
@@ -228,7 +233,7 @@ fn report(plan: &CueInputs, item: &Item, message: String) -> Report {
     };
     Report {
         code: pravo_cue::eval::kind::Code::Eval,
-        path: labels(plan, item.value),
+        path: labels(inputs, item.value),
         message,
         primary,
         more: positions,
@@ -236,7 +241,7 @@ fn report(plan: &CueInputs, item: &Item, message: String) -> Report {
 }
 
 fn raw(
-    plan: &CueInputs,
+    inputs: &CueInputs,
     item: &Item,
     data: &Data,
     encoding: Encoding,
@@ -260,18 +265,18 @@ fn raw(
                 Data::Number(n) | Data::Literal(n, _) if n.is_int() => "int",
                 _ => "float",
             };
-            let v = if plan.ev.is_shared(item.value) {
-                plan.ev.deref(item.value)
+            let v = if inputs.ev.is_shared(item.value) {
+                inputs.ev.deref(item.value)
             } else {
                 item.value
             };
-            let shown = plan.ev.compact(Val::bare(Of::Vertex(v)));
+            let shown = inputs.ev.compact(Val::bare(Of::Vertex(v)));
             let text = format!("cannot use value {shown} (type {kind}) as {wanted}");
             Err(vec![Report {
-                primary: plan.ev.value_pos(v),
-                path: labels(plan, v),
+                primary: inputs.ev.value_pos(v),
+                path: labels(inputs, v),
                 more: Vec::new(),
-                ..report(plan, item, text)
+                ..report(inputs, item, text)
             }])
         }
     }

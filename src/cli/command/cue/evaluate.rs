@@ -2,19 +2,19 @@
 
 use super::encode::{Output, encode};
 use super::flags::{CueCommand, Flags};
+use super::inputs::{CueInputs, Item};
 use super::place::wrap;
-use super::plan::{CueInputs, Item};
 use super::{CueContext, Failed};
 use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
 
 /// Prints the values of all instances.
 pub(super) fn run(
-    word: CueCommand,
+    command: CueCommand,
     flags: &Flags,
     context: &mut CueContext<'_>,
 ) -> Result<(), Failed> {
-    let default = if word == CueCommand::Export {
+    let default = if command == CueCommand::Export {
         Encoding::Json
     } else {
         Encoding::Cue
@@ -34,32 +34,32 @@ pub(super) fn run(
         return Err(Failed);
     }
     // The process is about to exit, so freeing the memory would only take time.
-    let mut plan = ManuallyDrop::new(CueInputs::load(word, flags, context, Encoding::Cue)?);
-    if flags.schema.is_some() || (!flags.merge && !plan.set.data.is_empty()) {
-        if plan.set.data.is_empty() {
+    let mut inputs = ManuallyDrop::new(CueInputs::load(command, flags, context, Encoding::Cue)?);
+    if flags.schema.is_some() || (!flags.merge && !inputs.set.data.is_empty()) {
+        if inputs.set.data.is_empty() {
             context.report("-d checks data files, and none is given\n");
             return Err(Failed);
         }
-        let items = plan.checked_documents(flags, context)?;
-        let mut printer = Printer::new(word, flags, output, false);
+        let items = inputs.checked_documents(flags, context)?;
+        let mut printer = Printer::new(command, flags, output, false);
         for item in items {
-            printer.item(&mut plan, &item, context)?;
+            printer.item(&mut inputs, &item, context)?;
         }
         return printer.finish(context);
     }
-    if plan.set.instances.is_empty() && plan.documents().is_empty() {
+    if inputs.set.instances.is_empty() && inputs.documents().is_empty() {
         return Ok(());
     }
-    let packages = plan.build(flags, context)?;
+    let packages = inputs.build(flags, context)?;
     let several = packages.len() > 1;
-    let mut printer = Printer::new(word, flags, output, several);
+    let mut printer = Printer::new(command, flags, output, several);
     for built in packages {
-        let (items, done) = plan.items(&built, several && word == CueCommand::Eval, context);
+        let (items, done) = inputs.items(&built, several && command == CueCommand::Eval, context);
         for mut item in items {
-            if word == CueCommand::Export {
-                wrap(&mut plan, &mut item, context)?;
+            if command == CueCommand::Export {
+                wrap(&mut inputs, &mut item, context)?;
             }
-            printer.item(&mut plan, &item, context)?;
+            printer.item(&mut inputs, &item, context)?;
         }
         done?;
     }
@@ -67,7 +67,7 @@ pub(super) fn run(
 }
 
 struct Printer<'a> {
-    word: CueCommand,
+    command: CueCommand,
     flags: &'a Flags,
     output: Output,
     /// True if there are several packages, so that errors name the package.
@@ -79,9 +79,9 @@ struct Printer<'a> {
 }
 
 impl<'a> Printer<'a> {
-    fn new(word: CueCommand, flags: &'a Flags, output: Output, several: bool) -> Printer<'a> {
+    fn new(command: CueCommand, flags: &'a Flags, output: Output, several: bool) -> Printer<'a> {
         Printer {
-            word,
+            command,
             flags,
             output,
             several,
@@ -94,37 +94,37 @@ impl<'a> Printer<'a> {
     /// Prints one value, or why it cannot be printed.
     fn item(
         &mut self,
-        plan: &mut CueInputs,
+        inputs: &mut CueInputs,
         item: &Item,
         context: &mut CueContext<'_>,
     ) -> Result<(), Failed> {
         let is_cue = self.output.encoding == Encoding::Cue;
-        let export = self.word != CueCommand::Eval;
-        if self.word == CueCommand::Def
+        let export = self.command != CueCommand::Eval;
+        if self.command == CueCommand::Def
             && is_cue
-            && let Some(e) = plan.fatal(item.value)
+            && let Some(e) = inputs.fatal(item.value)
         {
-            plan.report_error(context, item.value, e, false);
+            inputs.report_error(context, item.value, e, false);
             return Err(Failed);
         }
         if !export
             && !self.flags.ignore
-            && let Some(e) = plan.broken(item.value)
+            && let Some(e) = inputs.broken(item.value)
         {
-            plan.report_error(context, item.value, e, false);
+            inputs.report_error(context, item.value, e, false);
             return Err(Failed);
         }
         let concrete =
-            self.word == CueCommand::Export || !is_cue || self.flags.concrete == Some(true);
+            self.command == CueCommand::Export || !is_cue || self.flags.concrete == Some(true);
         if concrete
             && !(self.flags.ignore && !export && is_cue)
-            && let Some(e) = plan.not_concrete(item.value)
+            && let Some(e) = inputs.not_concrete(item.value)
         {
             self.header(item, context);
-            plan.report_error(context, item.value, e, !export);
+            inputs.report_error(context, item.value, e, !export);
             return self.fail(export);
         }
-        match encode(plan, self.word, self.flags, item, self.output.encoding) {
+        match encode(inputs, self.command, self.flags, item, self.output.encoding) {
             Ok(text) => {
                 self.separate(item, context);
                 self.write(&text, context);
@@ -132,7 +132,7 @@ impl<'a> Printer<'a> {
             }
             Err(reports) => {
                 self.header(item, context);
-                plan.report(context, &reports, !export);
+                inputs.report(context, &reports, !export);
                 self.fail(export)
             }
         }
@@ -145,7 +145,7 @@ impl<'a> Printer<'a> {
     }
 
     fn header(&self, item: &Item, context: &mut CueContext<'_>) {
-        if self.several && self.word == CueCommand::Eval {
+        if self.several && self.command == CueCommand::Eval {
             context.report(&format!("// {}\n", item.import_path));
         }
     }
@@ -154,7 +154,7 @@ impl<'a> Printer<'a> {
         let first = std::mem::replace(&mut self.first, false);
         let several = self.flags.expressions.len() > 1;
         let text = match (self.output.encoding, &item.expression) {
-            (Encoding::Cue, Some(e)) if several && self.word == CueCommand::Eval => {
+            (Encoding::Cue, Some(e)) if several && self.command == CueCommand::Eval => {
                 format!("// {}\n", e.rsplit('/').next().unwrap_or(e))
             }
             (Encoding::Cue, _) if !first => "// ---\n".to_owned(),

@@ -101,8 +101,8 @@ const FLAGS: &[(&str, &str, Takes, &str)] = &[
 
 type Flag = &'static (&'static str, &'static str, Takes, &'static str);
 
-fn belongs(flag: Flag, word: CueCommand) -> bool {
-    let letter = match word {
+fn belongs(flag: Flag, command: CueCommand) -> bool {
+    let letter = match command {
         CueCommand::None => 'g',
         CueCommand::Eval => 'e',
         CueCommand::Export => 'x',
@@ -114,7 +114,7 @@ fn belongs(flag: Flag, word: CueCommand) -> bool {
 }
 
 /// Reads flags and arguments in any order; `--` ends the flags.
-pub(super) fn parse(word: CueCommand, args: &[String]) -> Result<Flags, String> {
+pub(super) fn parse(command: CueCommand, args: &[String]) -> Result<Flags, String> {
     let mut flags = Flags {
         merge: true,
         ..Flags::default()
@@ -130,7 +130,7 @@ pub(super) fn parse(word: CueCommand, args: &[String]) -> Result<Flags, String> 
                 Some((name, value)) => (name, Some(value.to_owned())),
                 None => (long, None),
             };
-            let found = FLAGS.iter().find(|f| f.0 == name && belongs(f, word));
+            let found = FLAGS.iter().find(|f| f.0 == name && belongs(f, command));
             let Some(flag) = found else {
                 return Err(format!("unknown flag: --{name}"));
             };
@@ -144,7 +144,7 @@ pub(super) fn parse(word: CueCommand, args: &[String]) -> Result<Flags, String> 
             };
             set(&mut flags, flag, &value)?;
         } else if arg.len() > 1 && arg.starts_with('-') {
-            shorthands(word, &arg[1..], &mut rest, &mut flags)?;
+            shorthands(command, &arg[1..], &mut rest, &mut flags)?;
         } else {
             flags.args.push(arg.clone());
         }
@@ -154,7 +154,7 @@ pub(super) fn parse(word: CueCommand, args: &[String]) -> Result<Flags, String> 
 
 /// `-abc`, `-evalue`, `-e value`, `-c=false`.
 fn shorthands(
-    word: CueCommand,
+    command: CueCommand,
     group: &str,
     rest: &mut std::slice::Iter<'_, String>,
     flags: &mut Flags,
@@ -163,7 +163,7 @@ fn shorthands(
     while let Some(c) = group[at..].chars().next() {
         let after = &group[at + c.len_utf8()..];
         let short = c.to_string();
-        let found = FLAGS.iter().find(|f| f.1 == short && belongs(f, word));
+        let found = FLAGS.iter().find(|f| f.1 == short && belongs(f, command));
         let Some(flag) = found else {
             return Err(format!("unknown shorthand flag: '{c}' in -{group}"));
         };

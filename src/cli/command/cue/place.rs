@@ -1,7 +1,7 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
 
 use super::flags::Flags;
-use super::plan::{CueInputs, Item, format_report};
+use super::inputs::{CueInputs, Item, format_report};
 use super::{CueContext, Failed};
 use pravo_cue::builtin::Data as Of;
 use pravo_cue::eval::error::MsgId;
@@ -34,7 +34,7 @@ pub(super) enum FieldName {
 
 /// Puts the documents of all data files where the flags say.
 pub(super) fn place(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     flags: &Flags,
     context: &mut CueContext<'_>,
 ) -> Result<(), Failed> {
@@ -57,29 +57,29 @@ pub(super) fn place(
     }
     let mut labels = Vec::new();
     for text in &flags.paths {
-        labels.extend(read(plan, context, text)?);
+        labels.extend(read(inputs, context, text)?);
     }
-    if plan.set.data.is_empty() && !labels.is_empty() {
-        plan.path = labels;
+    if inputs.set.data.is_empty() && !labels.is_empty() {
+        inputs.path = labels;
         return Ok(());
     }
-    for i in 0..plan.set.data.len() {
-        let name = plan.set.data[i].path.clone();
-        let documents = std::mem::take(&mut plan.set.data[i].documents);
+    for i in 0..inputs.set.data.len() {
+        let name = inputs.set.data[i].path.clone();
+        let documents = std::mem::take(&mut inputs.set.data[i].documents);
         let mut placed: Vec<(Vec<FieldName>, Arc<Tree>)> = Vec::new();
         for (index, document) in documents.iter().enumerate() {
             let scope = if flags.with_context && !labels.is_empty() {
                 let shown = shown(&name, &context.dir.to_string_lossy());
-                with_context(plan, context, document, &shown, index, documents.len())?
+                with_context(inputs, context, document, &shown, index, documents.len())?
             } else {
                 document.clone()
             };
-            if let Some(path) = resolve(plan, context, &labels, &scope, document)? {
+            if let Some(path) = resolve(inputs, context, &labels, &scope, document)? {
                 placed.push((path, document.clone()));
             }
         }
-        plan.set.data[i].documents = if flags.list {
-            lists(plan, context, placed)?
+        inputs.set.data[i].documents = if flags.list {
+            lists(inputs, context, placed)?
         } else {
             let nested = placed.into_iter().map(|(path, document)| {
                 let mut tree = (*document).clone();
@@ -103,28 +103,28 @@ fn nest(document: &mut Tree, path: &[FieldName]) {
 
 /// Puts a value at the path of `-l`, if it has no data files to go to.
 pub(super) fn wrap(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     item: &mut Item,
     context: &mut CueContext<'_>,
 ) -> Result<(), Failed> {
-    if plan.path.is_empty() {
+    if inputs.path.is_empty() {
         return Ok(());
     }
-    let mut path = Vec::with_capacity(plan.path.len());
-    for label in plan.path.clone() {
+    let mut path = Vec::with_capacity(inputs.path.len());
+    for label in inputs.path.clone() {
         let (text, tree) = match label {
             Label::Fixed(name) => {
                 path.push(match name {
                     FieldName::Regular(text) => text,
-                    FieldName::Special(name) => plan.ev.names.get(name).to_owned(),
+                    FieldName::Special(name) => inputs.ev.names.get(name).to_owned(),
                 });
                 continue;
             }
             Label::Computed(text, tree) => (text, tree),
         };
-        let found = plan.ev.expression_within(item.package, item.value, tree);
-        let literal = found.as_ref().is_ok_and(|v| is_literal(plan, *v));
-        match named(plan, found) {
+        let found = inputs.ev.expression_within(item.package, item.value, tree);
+        let literal = found.as_ref().is_ok_and(|v| is_literal(inputs, *v));
+        match named(inputs, found) {
             Ok(_) if !literal => {
                 return fail(
                     context,
@@ -141,39 +141,38 @@ pub(super) fn wrap(
         }
     }
     let value = Val::bare(Data::Vertex(item.value));
-    let placed = path
-        .into_iter()
-        .rev()
-        .fold(value, |value, name| plan.ev.struct_of(vec![(name, value)]));
+    let placed = path.into_iter().rev().fold(value, |value, name| {
+        inputs.ev.struct_of(vec![(name, value)])
+    });
     if let Data::Vertex(v) = placed.data {
-        plan.ev.finalize(v);
+        inputs.ev.finalize(v);
         item.value = v;
     }
     Ok(())
 }
 
 /// Returns true if a value is written as a literal.
-fn is_literal(plan: &mut CueInputs, v: VId) -> bool {
+fn is_literal(inputs: &mut CueInputs, v: VId) -> bool {
     let value = Val::bare(Data::Vertex(v));
-    let text = print_value(&mut plan.ev, value, &Profile::def("_"), Style::default());
+    let text = print_value(&mut inputs.ev, value, &Profile::def("_"), Style::default());
     text.is_ok_and(|text| text.trim_start().starts_with(['"', '#', '\'']))
 }
 
 /// Returns the string that a label expression evaluates to, or the reason why it is not one.
-fn named(plan: &mut CueInputs, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
+fn named(inputs: &mut CueInputs, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
     let first = |reports: Vec<Report>| reports.first().map(format_report).unwrap_or_default();
     let v = match found {
         Ok(v) => v,
-        Err(messages) => return Err(first(plan.ev.message_reports(&messages))),
+        Err(messages) => return Err(first(inputs.ev.message_reports(&messages))),
     };
-    plan.ev.finalize(v);
+    inputs.ev.finalize(v);
     let value = Val::bare(Data::Vertex(v));
-    if let Ok(Of::String(name)) = to_data(&plan.ev, value, DataStyle::default()) {
+    if let Ok(Of::String(name)) = to_data(&inputs.ev, value, DataStyle::default()) {
         return Ok(name);
     }
-    match plan.ev.error_of_value(v) {
-        Some(e) if plan.ev.error_code(e) != Code::Incomplete => Err(first(plan.ev.reports(e))),
-        _ => Err(plan.ev.compact(value)),
+    match inputs.ev.error_of_value(v) {
+        Some(e) if inputs.ev.error_code(e) != Code::Incomplete => Err(first(inputs.ev.reports(e))),
+        _ => Err(inputs.ev.compact(value)),
     }
 }
 
@@ -184,11 +183,11 @@ fn fail<T>(context: &mut CueContext<'_>, text: &str) -> Result<T, Failed> {
 
 /// Reads one `-l`: an expression, or labels that each end with a colon.
 fn read(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     context: &mut CueContext<'_>,
     text: &str,
 ) -> Result<Vec<Label>, Failed> {
-    if let Some(whole) = parse(plan, text) {
+    if let Some(whole) = parse(inputs, text) {
         return Ok(vec![Label::Computed(text.to_owned(), whole.into())]);
     }
 
@@ -196,7 +195,7 @@ fn read(
     let mut labels = Vec::new();
     let mut start = 0;
     for (colon, _) in text.match_indices(':') {
-        if let Some(label) = label(plan, &text[start..colon]) {
+        if let Some(label) = label(inputs, &text[start..colon]) {
             labels.push(label);
             start = colon + 1;
         }
@@ -211,28 +210,28 @@ fn read(
     Ok(labels)
 }
 
-fn label(plan: &mut CueInputs, written: &str) -> Option<Label> {
+fn label(inputs: &mut CueInputs, written: &str) -> Option<Label> {
     let text = written.trim();
     let text = text.strip_suffix(['?', '!']).unwrap_or(text).trim();
 
     let name = match unquote_string(text) {
         Ok(unquoted) => FieldName::Regular(unquoted),
         Err(_) if !is_identifier(text) => {
-            let tree = parse(plan, text)?;
+            let tree = parse(inputs, text)?;
             let is_label = matches!(
                 tree.expr(tree.root?),
                 Expr::Paren(..) | Expr::Interpolation(_)
             );
             return is_label.then(|| Label::Computed(text.to_owned(), tree.into()));
         }
-        Err(_) if text.starts_with(['#', '_']) => FieldName::Special(plan.ev.names.intern(text)),
+        Err(_) if text.starts_with(['#', '_']) => FieldName::Special(inputs.ev.names.intern(text)),
         Err(_) => FieldName::Regular(text.to_owned()),
     };
     Some(Label::Fixed(name))
 }
 
-fn parse(plan: &mut CueInputs, text: &str) -> Option<Tree> {
-    let ev = &mut plan.ev;
+fn parse(inputs: &mut CueInputs, text: &str) -> Option<Tree> {
+    let ev = &mut inputs.ev;
     let file = ev.sources.add("--path", text).ok()?;
     let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
     parsed.errors.is_empty().then_some(parsed.tree)
@@ -240,7 +239,7 @@ fn parse(plan: &mut CueInputs, text: &str) -> Option<Tree> {
 
 /// Returns the path of a document; `None` for an empty one that no label fits.
 fn resolve(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     context: &mut CueContext<'_>,
     labels: &[Label],
     scope: &Arc<Tree>,
@@ -255,9 +254,9 @@ fn resolve(
             }
             Label::Computed(text, tree) => (text, tree),
         };
-        let package = plan.built(std::slice::from_ref(scope), context, None)?;
-        let found = plan.ev.expression_in(package, tree.clone());
-        match named(plan, found) {
+        let package = inputs.built(std::slice::from_ref(scope), context, None)?;
+        let found = inputs.ev.expression_in(package, tree.clone());
+        match named(inputs, found) {
             Ok(name) => out.push(FieldName::Regular(name)),
             Err(_) if is_null(document) => return Ok(None),
             Err(cause) => {
@@ -286,7 +285,7 @@ fn is_null(tree: &Tree) -> bool {
 
 /// Builds the context that labels see with `--with-context`.
 fn with_context(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     context: &mut CueContext<'_>,
     document: &Tree,
     name: &str,
@@ -295,15 +294,15 @@ fn with_context(
 ) -> Result<Arc<Tree>, Failed> {
     let text = format!(
         "data: {}\nfilename: {}\nindex: {index}\nrecordCount: {count}\n",
-        value_text(plan, document),
+        value_text(inputs, document),
         quote_string(name)
     );
-    reparsed(plan, context, text)
+    reparsed(inputs, context, text)
 }
 
 /// Returns the value of a document as an expression.
-fn value_text(plan: &CueInputs, document: &Tree) -> String {
-    let text = format(document, &plan.ev.names, Node::File, Style::default());
+fn value_text(inputs: &CueInputs, document: &Tree) -> String {
+    let text = format(document, &inputs.ev.names, Node::File, Style::default());
     match *document.decl_list(document.decls) {
         [only] if matches!(document.decl(only), Decl::Embed(_)) => text.trim().to_owned(),
         _ => format!("{{\n{text}}}"),
@@ -311,21 +310,21 @@ fn value_text(plan: &CueInputs, document: &Tree) -> String {
 }
 
 fn reparsed(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     context: &mut CueContext<'_>,
     text: String,
 ) -> Result<Arc<Tree>, Failed> {
-    let Ok(file) = plan.ev.sources.add("", text) else {
+    let Ok(file) = inputs.ev.sources.add("", text) else {
         return fail(context, "data too large");
     };
     let options = Options::default();
-    let parsed = parse_file(&plan.ev.sources, file, &mut plan.ev.names, &options);
+    let parsed = parse_file(&inputs.ev.sources, file, &mut inputs.ev.names, &options);
     Ok(Arc::new(parsed.tree))
 }
 
 /// The documents of one file as lists, one for each path.
 fn lists(
-    plan: &mut CueInputs,
+    inputs: &mut CueInputs,
     context: &mut CueContext<'_>,
     placed: Vec<(Vec<FieldName>, Arc<Tree>)>,
 ) -> Result<Vec<Arc<Tree>>, Failed> {
@@ -345,16 +344,16 @@ fn lists(
                 tree
             }
             several => {
-                let items: Vec<String> = several.iter().map(|d| value_text(plan, d)).collect();
+                let items: Vec<String> = several.iter().map(|d| value_text(inputs, d)).collect();
                 let text = format!("[\n{},\n]\n", items.join(",\n"));
-                (*reparsed(plan, context, text)?).clone()
+                (*reparsed(inputs, context, text)?).clone()
             }
         };
         nest(&mut tree, &path);
         out.push(Arc::new(tree));
     }
     if out.is_empty() {
-        out.push(reparsed(plan, context, "[]".to_owned())?);
+        out.push(reparsed(inputs, context, "[]".to_owned())?);
     }
     Ok(out)
 }

@@ -182,14 +182,14 @@ pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, sync: &TfstateSync)
 }
 
 /// Returns the error for such a backend.
-pub(crate) fn missing(place: &Tfstate, commands: &CommandHints) -> Diagnostic {
+pub(crate) fn missing(place: &Tfstate, command_hints: &CommandHints) -> Diagnostic {
     Diagnostic::error(format!(
         "{place} is missing or empty, although pravo has seen a state there; its objects may have \
          been destroyed, or the login may be for another state"
     ))
     .with_help(format!(
         "put the file back, or keep pravo's records with {}, or drop them with -prefer=tfstate",
-        commands.quote("state import-tfstate -prefer=pravo")
+        command_hints.quote("state import-tfstate -prefer=pravo")
     ))
 }
 
@@ -199,7 +199,7 @@ pub(super) fn conflict(
     name: &str,
     file: &TfstateContents,
     records: &Records,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Diagnostic {
     let addresses = BTreeSet::from_iter(file.records.keys().chain(records.keys()));
     let differences = Vec::from_iter(addresses.into_iter().filter_map(|address| {
@@ -229,6 +229,6 @@ pub(super) fn conflict(
     }
     error.with_help(format!(
         "choose one with {} or -prefer=pravo",
-        commands.quote("state import-tfstate -prefer=tfstate")
+        command_hints.quote("state import-tfstate -prefer=tfstate")
     ))
 }

@@ -7,7 +7,7 @@
 //! reads it in the dialect that this machine knows.
 
 use super::compare::{EarlyComparison, TfstateStatus, compare};
-use super::initialised::InitRecord;
+use super::init_record::InitRecord;
 use super::take_over::sync_of;
 use super::{Folder, workspace};
 use crate::context::Context;

@@ -88,7 +88,7 @@ impl Installation for FolderInstallation {
         let modules = self.modules.get_or_init(|| self.read_modules());
         let modules = modules.as_ref().map_err(ToString::to_string)?;
 
-        let mut found = modules.find(wanted(module), &self.context.commands());
+        let mut found = modules.find(wanted(module), &self.context.command_hints());
         if let Some(snapshot) = &self.context.snapshot {
             found = found.or_else(|_| self.install_for(snapshot, module));
         }

@@ -1,6 +1,6 @@
 //! Finds the states that a folder reads and writes, even if it is broken or not initialised.
 
-use super::initialised::InitRecord;
+use super::init_record::InitRecord;
 use super::installation::FolderInstallation;
 use super::{Folder, workspace};
 use crate::context::Context;

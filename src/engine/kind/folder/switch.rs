@@ -5,7 +5,7 @@
 
 use super::Folder;
 use super::compare::read_if_changed;
-use super::initialised::{
+use super::init_record::{
     BackendFile, FormerPlace, InitRecord, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };

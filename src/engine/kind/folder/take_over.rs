@@ -27,7 +27,7 @@ use super::compare::{
     read_named,
 };
 use super::digest::DigestItem;
-use super::initialised::InitRecord;
+use super::init_record::InitRecord;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
@@ -247,7 +247,7 @@ impl Folder<'_> {
         let file = match early.map_or_else(|| compare(self, place, &sync), Ok)? {
             TfstateStatus::New(file) => *file,
             TfstateStatus::Missing if needs_file(backend, place, &sync) => {
-                return Err(Error::Stale(vec![missing(place, &self.commands())]));
+                return Err(Error::Stale(vec![missing(place, &self.command_hints())]));
             }
             TfstateStatus::Missing if sync.tfstate.is_none() && !sync.has_changes => {
                 return check_digest().map(|()| None);
@@ -272,7 +272,7 @@ impl Folder<'_> {
             &place.to_string(),
             &file,
             &self.wait(state.records())?,
-            &self.commands(),
+            &self.command_hints(),
         )]))
     }
 
@@ -364,9 +364,14 @@ impl Folder<'_> {
                 sync.workspace,
                 self.advice_for_workspaces()
             ))),
-            Some(sync) if sync.place.as_ref().is_some_and(is_other_place) => Err(
-                belongs_elsewhere(location, backend, self.settings_file(), &self.commands()),
-            ),
+            Some(sync) if sync.place.as_ref().is_some_and(is_other_place) => {
+                Err(belongs_elsewhere(
+                    location,
+                    backend,
+                    self.settings_file(),
+                    &self.command_hints(),
+                ))
+            }
             Some(sync) => Ok(sync.clone()),
             None if self.is_of_cue(state)? => Err(Error::stale(format!(
                 "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
@@ -487,7 +492,7 @@ impl Folder<'_> {
                 "the state file",
                 &file,
                 &self.wait(state.records())?,
-                &self.commands(),
+                &self.command_hints(),
             )]));
         }
         if dry_run {
@@ -566,7 +571,7 @@ fn belongs_elsewhere(
     location: &str,
     backend: &Backend,
     file: &str,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Error {
     let error = Diagnostic::error(format!(
         "{location} belongs to another place than {}",
@@ -575,8 +580,8 @@ fn belongs_elsewhere(
     let help = format!(
         "give each environment its own state in {file}; if the state has \
          moved, run {} for the old place, and then {} for the new one",
-        commands.quote("init -reconfigure"),
-        commands.quote("init -migrate-state")
+        command_hints.quote("init -reconfigure"),
+        command_hints.quote("init -migrate-state")
     );
     Error::Failed(vec![error.with_help(help)])
 }

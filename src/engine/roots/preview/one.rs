@@ -10,9 +10,9 @@ use crate::parallel::AttemptOutcome;
 use crate::plan::{EarlierRounds, PlanOptions, Planned, Purpose};
 use crate::project::Project;
 use crate::retry::{self, AttemptScope};
+use crate::roots::connection::RootConnection;
 use crate::roots::former_readers::RootHistory;
 use crate::roots::handover::HandoverObjects;
-use crate::roots::link::RootConnection;
 use crate::roots::marks::MarkInputs;
 use crate::roots::reasons::Origins;
 use crate::roots::survey::WrittenState;
@@ -29,7 +29,7 @@ pub(super) struct Previewer<'a> {
     pub(super) options: &'a PlanOptions,
     pub(super) written: &'a WrittenState,
     pub(super) earlier: &'a EarlierRounds,
-    pub(super) link: Arc<RootConnection>,
+    pub(super) connection: Arc<RootConnection>,
 }
 
 impl Previewer<'_> {
@@ -37,13 +37,13 @@ impl Previewer<'_> {
     pub(super) fn run(&self, mut preview: Preview) -> AttemptOutcome<Preview> {
         self.roots.emit(self.index, RootEvent::Planning);
         let outputs = self.plan(&mut preview);
-        if let Some(awaited) = self.link.awaited() {
+        if let Some(awaited) = self.connection.awaited() {
             return AttemptOutcome::Again(awaited);
         }
 
         let ending = match outputs {
             Ok(outputs) => {
-                self.link.hand_on(outputs);
+                self.connection.hand_on(outputs);
                 AttemptOutcome::Done
             }
             Err(error) => {
@@ -58,7 +58,7 @@ impl Previewer<'_> {
 
     fn plan(&self, preview: &mut Preview) -> Result<NextOutputs, Error> {
         let member = &self.roots.members[self.index];
-        let project = member.linked(&self.link);
+        let project = member.linked(&self.connection);
         require_workspace(&project)?;
         if self.options.destroy && self.has_empty_state(&project)? {
             preview.report.status = Status::Unchanged;
@@ -68,7 +68,7 @@ impl Previewer<'_> {
         let mut planned = self.plan_as_job(&project)?;
         preview.mark_inputs = Some(MarkInputs::of(&planned));
         self.complete_reads(&planned, &mut preview.reads)?;
-        preview.past = RootHistory::of(&planned);
+        preview.history = RootHistory::of(&planned);
         preview.objects = HandoverObjects::of(&planned)?;
         let origins = Origins::of(&planned)?;
         let refusal = self.refusal(&mut planned)?;

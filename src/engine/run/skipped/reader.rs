@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
 use crate::platform::real_path;
 use crate::run::commits;
-use crate::run::start::PendingRun;
+use crate::run::pending::PendingRun;
 use pravo_actors::{CommitContent, CommitRole, HistoryGap, Replay, SkippedText};
 use pravo_model::Diagnostic;
 use pravo_spec::codes;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// Reads other commits for one job.
 pub(super) struct CommitReader<'a> {
     context: &'a Context,
-    start: &'a PendingRun<'a>,
+    pending_run: &'a PendingRun<'a>,
     git: &'a Git,
     /// The files and submodules of the checkout that git tracks.
     tracked: BTreeSet<PathBuf>,
@@ -54,14 +54,14 @@ impl EvaluatedCommit {
 impl<'a> CommitReader<'a> {
     pub(super) fn new(
         context: &'a Context,
-        start: &'a PendingRun<'a>,
+        pending_run: &'a PendingRun<'a>,
         git: &'a Git,
         is_first: bool,
     ) -> Self {
         let tracked = context.snapshots.tracked_paths(git).unwrap_or_default();
         Self {
             context,
-            start,
+            pending_run,
             git,
             unit: TerragruntUnit::around(&context.root, &tracked),
             tracked,
@@ -128,7 +128,7 @@ impl<'a> CommitReader<'a> {
         snapshot: &Arc<Snapshot>,
     ) -> (CommitContent, Sources) {
         let changed = &snapshot.changed_paths();
-        let own = &self.start.specification;
+        let own = &self.pending_run.specification;
         let restored = match &self.unit {
             Some(unit) => unit.restore(snapshot, changed),
             None => commits::refuse_generated_sources(self.context, own, |it| !self.is_tracked(it)),
@@ -175,7 +175,7 @@ impl<'a> CommitReader<'a> {
         step: &Step,
         snapshot: &Arc<Snapshot>,
     ) -> Result<Option<SkippedText>, Error> {
-        let own = &self.start.specification;
+        let own = &self.pending_run.specification;
         let context = &self.context.for_snapshot(Arc::clone(snapshot));
         let found = commits::load(context)?;
         let Some(text) = found.filter(|it| commits::have_same_state(context, own, it)) else {
@@ -185,7 +185,8 @@ impl<'a> CommitReader<'a> {
         for file in commits::files_of(context, &text) {
             snapshot.locate(&file);
         }
-        let installed = commits::providers_for(context, own, &text, &self.start.loaded.records)?;
+        let installed =
+            commits::providers_for(context, own, &text, &self.pending_run.loaded.records)?;
         Ok(Some(replay.read(
             &step.parents,
             Box::new(text),

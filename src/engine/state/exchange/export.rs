@@ -59,7 +59,12 @@ impl StateEditor {
             names,
             outputs: renamed_outputs,
             providers,
-        } = tfstate::export(&records, &outputs, &tfstate_extras, &context.commands())?;
+        } = tfstate::export(
+            &records,
+            &outputs,
+            &tfstate_extras,
+            &context.command_hints(),
+        )?;
 
         // The user may not know that pravo has written a file of that name by itself.
         let target = context.root.join(path);
@@ -156,7 +161,7 @@ impl ExportContents {
             &records,
             &self.outputs,
             &self.tfstate_extras,
-            &context.commands(),
+            &context.command_hints(),
         )?;
         Ok(json::pretty(&export.file))
     }

@@ -324,7 +324,10 @@ impl Publisher<'_> {
         let place = self.place;
         let Some(text) = text else {
             if sync.expects_file() {
-                return Err(Error::Failed(vec![missing(place, &self.folder.commands())]));
+                return Err(Error::Failed(vec![missing(
+                    place,
+                    &self.folder.command_hints(),
+                )]));
             }
             return Ok(sync.has_changes || sync.has_finished_import());
         };

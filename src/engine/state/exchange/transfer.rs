@@ -10,7 +10,7 @@ use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::kind::folder::take_over::{edges, last_version, sync_of};
-use crate::state::edited::EditTarget;
+use crate::state::edit_target::EditTarget;
 use crate::state::{State, StateEditor};
 use crate::tfstate::TfstateContents;
 use pravo_model::meta::TfstateSync;
@@ -82,20 +82,20 @@ impl StateEditor {
         let edges = edges(declared.map(|it| it.declarations()).as_ref());
         file.add_edges(&edges);
 
-        context.edit(StateEdit::Push, |edited| {
+        context.edit(StateEdit::Push, |target| {
             // The state takes the same way as the file, so that only real differences are left.
-            let stamp = stamp(context, &edited.state)?;
+            let stamp = stamp(context, &target.state)?;
             let mut present =
-                parse(&ExportContents::read(context, &edited.state, stamp)?.text(context)?)?;
+                parse(&ExportContents::read(context, &target.state, stamp)?.text(context)?)?;
             present.add_edges(&edges);
-            push(context, edited, &file, present, force)
+            push(context, target, &file, present, force)
         })
     }
 }
 
 fn push(
     context: &Context,
-    edited: &EditTarget<'_>,
+    target: &EditTarget<'_>,
     file: &TfstateContents,
     present: TfstateContents,
     force: bool,
@@ -112,7 +112,7 @@ fn push(
     }
 
     // The file lacks what plans have noted, so the push takes that back.
-    let stored = context.wait(edited.state.records())?;
+    let stored = context.wait(target.state.records())?;
     let rewritten = ConfirmedRecords::of(&stored).rewritten;
     let removed = stored
         .values()
@@ -150,8 +150,8 @@ fn push(
         removed: present.outputs.0.into_keys().collect(),
     };
     let written = Vec::from_iter(written.iter().map(|(new, old)| (new, *old)));
-    let locker = edited.locker()?;
-    edited.with_backup(&written, &removed, || {
+    let locker = target.locker()?;
+    target.with_backup(&written, &removed, || {
         context.wait(locker.push_records(&written, &removed, Some(&outputs)))
     })?;
     Ok(count)

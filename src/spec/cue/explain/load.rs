@@ -74,7 +74,7 @@ struct Failure<'a> {
     files: Files<'a>,
     stage: Stage,
     root: &'a Path,
-    commands: &'a CommandHints,
+    command_hints: &'a CommandHints,
     /// The user's files, by their IDs.
     own: BTreeMap<u32, File<'a>>,
     /// The labels in those files.
@@ -111,7 +111,7 @@ impl<'a> Failure<'a> {
             files,
             stage,
             root: Path::new(&invocation.directory),
-            commands: &invocation.commands,
+            command_hints: &invocation.command_hints,
             labels: own.values().flat_map(|file| file.text.labels()).collect(),
             own,
             unresolved: ev.unresolved_references().collect(),
@@ -219,7 +219,7 @@ impl<'a> Failure<'a> {
             (codes::UNKNOWN_NAME, _) => names::advice(
                 source[offset..].lines().next()?,
                 &self.labels,
-                self.commands,
+                self.command_hints,
             ),
             (codes::SYNTAX, _) if is_damaged_at(source, offset) => None,
             (codes::SYNTAX, _) => habits::at_error(text, offset).map(str::to_owned),
@@ -248,7 +248,10 @@ impl<'a> Failure<'a> {
             return Some("begin the path with the name in cue.mod/module.cue".to_owned());
         }
         if pravo_cue_load::module_root(&Disk::default(), self.root).is_none() {
-            return Some(format!("run {} to make it", self.commands.quote("init")));
+            return Some(format!(
+                "run {} to make it",
+                self.command_hints.quote("init")
+            ));
         }
 
         let package = package_name(name);
@@ -262,7 +265,7 @@ impl<'a> Failure<'a> {
         }
         Some(format!(
             "run {} to generate it",
-            self.commands.quote("init")
+            self.command_hints.quote("init")
         ))
     }
 }

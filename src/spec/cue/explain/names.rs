@@ -19,7 +19,7 @@ const PREDECLARED: [&str; 7] = ["true", "false", "null", "string", "number", "in
 pub(super) fn advice(
     line: &str,
     labels: &BTreeSet<&str>,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> Option<String> {
     let text = Text::new(line);
     let name = text.tokens.first()?.text;
@@ -29,7 +29,7 @@ pub(super) fn advice(
         let general = "CUE's functions are in packages, such as \"strings\" and \"list\"";
         return Some(functions::instead_of(name).unwrap_or_else(|| general.to_owned()));
     }
-    if let Some(help) = package(&steps, labels, commands).or_else(|| keyword(&steps)) {
+    if let Some(help) = package(&steps, labels, command_hints).or_else(|| keyword(&steps)) {
         return Some(help);
     }
 
@@ -71,7 +71,11 @@ pub(super) fn advice(
 }
 
 /// Returns advice if a reference begins with a package or a provider.
-fn package(steps: &[&str], labels: &BTreeSet<&str>, commands: &CommandHints) -> Option<String> {
+fn package(
+    steps: &[&str],
+    labels: &BTreeSet<&str>,
+    command_hints: &CommandHints,
+) -> Option<String> {
     let [name, member, ..] = *steps else {
         return None;
     };
@@ -87,7 +91,7 @@ fn package(steps: &[&str], labels: &BTreeSet<&str>, commands: &CommandHints) -> 
                 None => format!(
                     "import \"pravo.dev/providers/NAMESPACE/{provider}\", declare ${provider}: \
                      {provider}.#Provider, and run {}",
-                    commands.quote("init")
+                    command_hints.quote("init")
                 ),
             });
         }

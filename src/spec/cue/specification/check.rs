@@ -81,12 +81,12 @@ pub(super) fn wrong_names(
                 let meant = meant(view, &target, wrong);
                 let (name, wrong) = (view.text(&path), view.label(wrong));
                 let summary = format!("{name}: undefined field: {wrong}");
-                let commands = &view.invocation().commands;
+                let command_hints = &view.invocation().command_hints;
                 errors.append(undefined_field(
                     summary,
                     meant,
                     view.locate(pos).as_ref(),
-                    commands,
+                    command_hints,
                 ));
             }
         }
@@ -215,7 +215,7 @@ fn undefined_field(
     summary: String,
     help: Option<String>,
     position: Option<&Position>,
-    commands: &CommandHints,
+    command_hints: &CommandHints,
 ) -> SpecErrors {
     let mut mistake = Diagnostic::error(&summary)
         .with_code(codes::UNDEFINED_FIELD)
@@ -228,7 +228,7 @@ fn undefined_field(
         }
         None => mistake.add_command(
             "list the attributes of its type with",
-            commands.arguments("schema TYPE"),
+            command_hints.arguments("schema TYPE"),
         ),
     }
     Diagnostic::group(EVALUATING, as_cue_prints(&line, position), vec![mistake]).into()

@@ -516,7 +516,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         terraform: None,
         test: None,
         called: None,
-        commands: Default::default(),
+        command_hints: Default::default(),
         root: root.0.clone(),
         tags: options.split_whitespace().map(str::to_owned).collect(),
         variables: None,

@@ -133,7 +133,7 @@ fn names_by_table(settings: &Written<'_>) -> Result<Names, String> {
     for row in settings
         .rows
         .iter()
-        .filter(|it| it.purpose == SettingSupport::Place)
+        .filter(|it| it.support == SettingSupport::Place)
     {
         let value = settings.text_or_variable(row.name)?;
         if let Some(value) = value.as_deref().or(row.default) {

@@ -73,13 +73,13 @@ impl<'a> Written<'a> {
         let mut all = CloudSettings::default();
         let is_supported = |row: &&BackendSetting| {
             matches!(
-                row.purpose,
+                row.support,
                 SettingSupport::Access | SettingSupport::Publishing
             )
         };
         for row in self.rows.iter().filter(is_supported) {
             let text = match row.kind {
-                SettingKind::Flag if row.purpose == SettingSupport::Publishing => {
+                SettingKind::Flag if row.support == SettingSupport::Publishing => {
                     self.text_or_variable(row.name)?.map(|it| it.to_lowercase())
                 }
                 _ if !self.values.contains_key(row.name) => None,
@@ -122,7 +122,7 @@ impl<'a> Written<'a> {
             None => Err(format!(
                 "{name} is not set; run {}",
                 self.host
-                    .commands()
+                    .command_hints()
                     .quote(&format!("init -backend-config={name}=VALUE"))
             )),
         }
@@ -181,7 +181,7 @@ pub(super) fn check_all(written: &Written<'_>) -> Result<(), String> {
     check_written_names(written)?;
 
     for row in written.rows {
-        if let SettingSupport::Refused(advice) = row.purpose
+        if let SettingSupport::Refused(advice) = row.support
             && let Some((variable, value)) = written.variable(row.name)
             && !changes_nothing(&value)
         {
@@ -206,7 +206,7 @@ fn check_written_names(written: &Written<'_>) -> Result<(), String> {
     for (name, value) in &written.values {
         let changes_nothing = text_of(value).is_some_and(|it| changes_nothing(&it));
         let row = written.rows.iter().find(|row| row.name == name);
-        let advice = match row.map(|row| row.purpose) {
+        let advice = match row.map(|row| row.support) {
             _ if changes_nothing => continue,
             Some(SettingSupport::Refused(advice)) => advice,
             Some(_) => continue,

@@ -60,7 +60,7 @@ pub(crate) enum ReplayOutcome {
     Undecided,
 }
 
-/// The evidence that a commit was already applied to a record, the weakest first. Only the traces
+/// The evidence that a commit was already applied to a record, the weakest first. Only the replays
 /// with the strongest evidence count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum StartEvidence {
@@ -155,7 +155,7 @@ impl ReplayedRecord {
         }
     }
 
-    /// Joins the other traces of the same record.
+    /// Joins the other replays of the same record.
     pub(crate) fn join(self, all: &mut Vec<Self>) {
         if all.iter().any(|it| it.start > self.start) {
             return;

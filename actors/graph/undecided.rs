@@ -70,16 +70,16 @@ pub(crate) fn decide_by_records(
     spec: &mut dyn Specified,
     planned: &BTreeMap<Address, DecidingValue>,
     records: &Records,
-    types: &SchemaRegistry,
+    schemas: &SchemaRegistry,
 ) -> Result<(), SpecErrors> {
     let mut secrets = Secrets::default();
     let decided = spec.resolve_containers(&mut |address| {
         let (typed, object) = if let Some(value) = planned.get(address) {
-            let typed = types.get(value.mode, &value.source, &value.type_name)?;
+            let typed = schemas.get(value.mode, &value.source, &value.type_name)?;
             (typed, value.object.clone())
         } else {
             let record = records.get(address)?;
-            let typed = types.get(
+            let typed = schemas.get(
                 record.mode,
                 &record.origin.provider,
                 &record.origin.type_name,
@@ -103,7 +103,7 @@ impl UndecidedContainers {
         graph: &Graph,
         outputs: &[OutputDecl],
         records: &Records,
-        types: &SchemaRegistry,
+        schemas: &SchemaRegistry,
     ) -> Self {
         let containers = spec.declarations().open.clone();
         if containers.is_empty() {
@@ -132,7 +132,7 @@ impl UndecidedContainers {
             stuck_paths,
             held: Vec::new(),
             former,
-            claimed: imports::named_records(&import_ids, records, types),
+            claimed: imports::named_records(&import_ids, records, schemas),
         };
         open.hold(readers, graph, outputs);
         open

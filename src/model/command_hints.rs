@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn each_command_gets_the_flags_that_it_needs() {
-        let commands = CommandHints {
+        let command_hints = CommandHints {
             root: Some("-C dev".to_owned()),
             state: vec!["-t env=prod".to_owned()],
             planning: vec!["-var-file a.tfvars".to_owned()],
@@ -95,7 +95,7 @@ mod tests {
             ("plan", "-C dev -t env=prod -var-file a.tfvars plan"),
             ("cue vet", "-C dev cue vet"),
         ] {
-            assert_eq!(commands.arguments(command), want);
+            assert_eq!(command_hints.arguments(command), want);
             assert_eq!(CommandHints::default().arguments(command), command);
         }
         assert_eq!(CommandHints::default().quote("init"), "\"pravo init\"");

@@ -13,7 +13,7 @@ pub struct ObjectSchema<'a> {
 
 impl Block {
     /// Returns the attributes and the nested blocks.
-    pub fn members(&self) -> ObjectSchema<'_> {
+    pub fn object_schema(&self) -> ObjectSchema<'_> {
         ObjectSchema {
             attributes: &self.attributes,
             blocks: &self.blocks,
@@ -46,7 +46,7 @@ impl<'a> ObjectSchema<'a> {
             AttributeKind::Nested(nesting, inner) => Some((&*it.name, *nesting, Self::of(inner))),
             AttributeKind::Value(_) => None,
         };
-        let of_block = |it: &'a NestedBlock| (&*it.name, it.nesting, it.block.members());
+        let of_block = |it: &'a NestedBlock| (&*it.name, it.nesting, it.block.object_schema());
 
         let attributes = self.attributes.iter().filter_map(of_attribute);
         attributes.chain(self.blocks.iter().map(of_block))

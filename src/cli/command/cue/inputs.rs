@@ -51,13 +51,13 @@ pub(super) struct Item {
 impl CueInputs {
     /// Loads what the arguments name, and prints any errors.
     pub(super) fn load(
-        word: CueCommand,
+        command: CueCommand,
         flags: &Flags,
         context: &mut CueContext<'_>,
         stdin: Encoding,
     ) -> Result<CueInputs, Failed> {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-        ev.eager_optional = word == CueCommand::Def || flags.shows_optional();
+        ev.eager_optional = command == CueCommand::Def || flags.shows_optional();
         let dir = context.dir.to_string_lossy().into_owned();
         let reads_stdin = flags.args.iter().any(|a| a == "-");
         let request = Request {
@@ -76,7 +76,7 @@ impl CueInputs {
             modules: crate::system::plain_project(".").and_then(|it| it.module_cache_dir()),
             strict: false,
             no_registry: crate::system::has_no_registry(),
-            data_needs_schema: word == CueCommand::Vet && flags.schema.is_none(),
+            data_needs_schema: command == CueCommand::Vet && flags.schema.is_none(),
         };
         let mut expressions = Vec::new();
         for text in &flags.expressions {
@@ -87,16 +87,16 @@ impl CueInputs {
         }
         match pravo_cue_load::load(&mut ev, &request) {
             Ok(set) => {
-                let mut plan = CueInputs {
+                let mut inputs = CueInputs {
                     ev,
                     set,
                     expressions,
                     path: Vec::new(),
                     dir,
                 };
-                plan.check_flags(word, flags, context)?;
-                place(&mut plan, flags, context)?;
-                Ok(plan)
+                inputs.check_flags(command, flags, context)?;
+                place(&mut inputs, flags, context)?;
+                Ok(inputs)
             }
             Err(reports) => {
                 report(&ev, context, &reports, false);
@@ -109,7 +109,7 @@ impl CueInputs {
     /// files of a folder, which are not read.
     fn check_flags(
         &self,
-        word: CueCommand,
+        command: CueCommand,
         flags: &Flags,
         context: &mut CueContext<'_>,
     ) -> Result<(), Failed> {
@@ -123,7 +123,7 @@ impl CueInputs {
             }
         }
         if let (CueCommand::Def, Some(given), Some(instance)) =
-            (word, &flags.package, instances.first())
+            (command, &flags.package, instances.first())
             && !instance.name.is_empty()
             && instance.name != *given
         {

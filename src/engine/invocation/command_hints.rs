@@ -9,20 +9,20 @@ use pravo_terraform::Assignment;
 
 impl Invocation {
     /// Returns the flags with which another command reaches the same root and state.
-    pub(crate) fn commands(&self) -> CommandHints {
+    pub(crate) fn command_hints(&self) -> CommandHints {
         let options = &self.options;
-        let mut commands = CommandHints::default();
+        let mut command_hints = CommandHints::default();
         if !options.suggests_flags {
-            return commands;
+            return command_hints;
         }
 
         let flag = |name: &str, value: &String| format!("{name} {}", shell_word(value));
-        commands.root = self.typed_root.as_ref().map(|it| flag("-C", it));
+        command_hints.root = self.typed_root.as_ref().map(|it| flag("-C", it));
 
-        commands.state_file = options.state_file.as_ref().map(|it| flag("-state", it));
-        commands.has_targets = options.has_targets;
+        command_hints.state_file = options.state_file.as_ref().map(|it| flag("-state", it));
+        command_hints.has_targets = options.has_targets;
 
-        let state = &mut commands.state;
+        let state = &mut command_hints.state;
         state.extend(self.tags.iter().map(|it| flag("-t", it)));
         state.extend(options.workspace.iter().map(|it| flag("-workspace", it)));
         if self.inject_vars {
@@ -30,21 +30,21 @@ impl Invocation {
         }
 
         for given in &options.variables {
-            commands.planning.push(match given {
+            command_hints.planning.push(match given {
                 Assignment::File(path) => flag("-var-file", path),
                 // The value may be a secret.
                 Assignment::Value(name, _) => format!("-var {name}=VALUE"),
             });
         }
         if options.allow_local_exec {
-            commands.planning.push("-allow-local-exec".to_owned());
+            command_hints.planning.push("-allow-local-exec".to_owned());
         }
-        commands
+        command_hints
     }
 
     /// Quotes a command that a message suggests, with those flags.
     pub(crate) fn command(&self, arguments: &str) -> String {
-        self.commands().quote(arguments)
+        self.command_hints().quote(arguments)
     }
 
     /// Returns the spelling of the root for a command that does not load it. The providers that
@@ -58,7 +58,7 @@ impl Invocation {
         Spelling {
             syntax: self.syntax,
             types: starts.map(str::to_owned).collect(),
-            commands: self.commands(),
+            command_hints: self.command_hints(),
             ..Spelling::default()
         }
     }

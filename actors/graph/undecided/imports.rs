@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 pub(super) fn named_records(
     ids: &[Option<String>],
     records: &Records,
-    types: &SchemaRegistry,
+    schemas: &SchemaRegistry,
 ) -> BTreeSet<Address> {
     if ids.is_empty() {
         return BTreeSet::new();
@@ -17,7 +17,7 @@ pub(super) fn named_records(
     let imports = WaitingImports::new(ids);
     let named = records.values().filter(|record| {
         let origin = &record.origin;
-        let typed = types.get(record.mode, &origin.provider, &origin.type_name);
+        let typed = schemas.get(record.mode, &origin.provider, &origin.type_name);
         imports.may_name(record, typed.map(|it| &*it.block))
     });
     named

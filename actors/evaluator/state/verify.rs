@@ -56,37 +56,38 @@ impl EvalState {
     /// Evaluates the specification plainly with the values that the nodes have now, and compares.
     pub(crate) fn second_opinion(
         &mut self,
-        claims: &ResultsToVerify,
+        to_verify: &ResultsToVerify,
     ) -> Result<VerifyOutcome, RunError> {
-        if let Some(focus) = self.focus(claims) {
-            let opinion = self.opinion_on(claims, Some(&focus))?;
+        if let Some(focus) = self.focus(to_verify) {
+            let opinion = self.opinion_on(to_verify, Some(&focus))?;
             if opinion.objections.is_empty() && !opinion.has_doubts {
                 return Ok(opinion);
             }
             tracing::debug!("the second opinion needs the whole specification");
         }
-        self.opinion_on(claims, None)
+        self.opinion_on(to_verify, None)
     }
 
     /// Returns the addresses of the claims, if it is worth evaluating them without the rest.
-    fn focus(&self, claims: &ResultsToVerify) -> Option<Vec<Address>> {
+    fn focus(&self, to_verify: &ResultsToVerify) -> Option<Vec<Address>> {
         let graph = &self.graph;
-        let is_about_all =
-            claims.has_all_nodes || !claims.outputs.is_empty() || !graph.open.containers.is_empty();
+        let is_about_all = to_verify.has_all_nodes
+            || !to_verify.outputs.is_empty()
+            || !graph.undecided.containers.is_empty();
         if is_about_all || !graph.conventions.can_confirm_a_part {
             return None;
         }
 
-        let declared = claims
+        let declared = to_verify
             .hashes
             .iter()
             .map(|(index, _)| graph.graph.address(*index));
-        Some(declared.chain(&claims.absent).cloned().collect())
+        Some(declared.chain(&to_verify.absent).cloned().collect())
     }
 
     fn opinion_on(
         &mut self,
-        claims: &ResultsToVerify,
+        to_verify: &ResultsToVerify,
         focus: Option<&[Address]>,
     ) -> Result<VerifyOutcome, RunError> {
         let answers = (0..self.nodes.len()).filter_map(|index| self.answer(index));
@@ -94,16 +95,19 @@ impl EvalState {
         let Some(mut plain) = self.redact_errors(plain)? else {
             return Ok(VerifyOutcome::default());
         };
-        let mut opinion = self.compare(plain.as_mut(), claims);
+        let mut opinion = self.compare(plain.as_mut(), to_verify);
         for _ in 1..MAX_PASSES {
             if opinion.objections.is_empty() && !opinion.has_doubts || !plain.refine() {
                 break;
             }
-            opinion = self.compare(plain.as_mut(), claims);
+            opinion = self.compare(plain.as_mut(), to_verify);
         }
-        if opinion.objections.is_empty() && !claims.absent.is_empty() && plain.assume_conditions() {
+        if opinion.objections.is_empty()
+            && !to_verify.absent.is_empty()
+            && plain.assume_conditions()
+        {
             let nodes: FxHashSet<Address> = plain.nodes().into_iter().collect();
-            let declared = claims.absent.iter().filter(|node| nodes.contains(*node));
+            let declared = to_verify.absent.iter().filter(|node| nodes.contains(*node));
             let mismatch = |node: &Address| (node.clone(), VerifyMismatch::MayBeDeclared);
             opinion.objections = declared.map(mismatch).collect();
         }
@@ -122,7 +126,11 @@ impl EvalState {
         indexes: &[usize],
     ) -> Result<bool, RunError> {
         let graph = Arc::clone(&self.graph);
-        let awaited = graph.open.containers.iter().flat_map(|it| &it.waits_for);
+        let awaited = graph
+            .undecided
+            .containers
+            .iter()
+            .flat_map(|it| &it.waits_for);
         let is_awaited = graph.graph.needed(awaited.filter_map(|it| graph.index(it)));
         if indexes.iter().any(|index| is_awaited[*index]) {
             return Ok(false);
@@ -165,11 +173,11 @@ impl EvalState {
         })
     }
 
-    fn compare(&self, plain: &mut dyn SecondOpinion, claims: &ResultsToVerify) -> VerifyOutcome {
+    fn compare(&self, plain: &mut dyn SecondOpinion, to_verify: &ResultsToVerify) -> VerifyOutcome {
         let (graph, found) = (&self.graph, plain.nodes());
         let nodes: FxHashSet<&Address> = found.iter().collect();
         let mut opinion = VerifyOutcome::default();
-        for address in &claims.absent {
+        for address in &to_verify.absent {
             if nodes.contains(address) {
                 opinion.note(address, Some(false), VerifyMismatch::Declared);
             } else if plain.may_appear(address) {
@@ -179,7 +187,7 @@ impl EvalState {
             }
         }
         let unchecked = self.reading_calls();
-        for (index, claimed) in claims.hashes.iter().filter(|(at, _)| !unchecked[*at]) {
+        for (index, claimed) in to_verify.hashes.iter().filter(|(at, _)| !unchecked[*at]) {
             let address = graph.graph.address(*index);
             if !nodes.contains(address) {
                 let is_certain = !plain.is_uncertain(address);
@@ -194,7 +202,7 @@ impl EvalState {
             }
         }
         for (at, output) in graph.outputs.iter().enumerate() {
-            let claimed = claims
+            let claimed = to_verify
                 .outputs
                 .binary_search_by_key(&&output.address, |(address, _)| address);
             let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
@@ -203,23 +211,23 @@ impl EvalState {
                 && !read.any(|index| unchecked[index])
             {
                 let value = plain.output(&output.address);
-                let agrees = value.map(|value| value == claims.outputs[claimed].1);
+                let agrees = value.map(|value| value == to_verify.outputs[claimed].1);
                 opinion.note(&output.address, agrees, VerifyMismatch::Differs);
             }
         }
         for address in found.iter().filter(|node| graph.index(node).is_none()) {
-            if graph.open.contains(address.as_str()) {
+            if graph.undecided.contains(address.as_str()) {
                 opinion.in_open_containers.push(address.clone());
-            } else if claims.has_all_nodes {
+            } else if to_verify.has_all_nodes {
                 opinion.note(address, Some(false), VerifyMismatch::Missed);
             }
         }
         let declared: FxHashSet<&Address> = graph.outputs.iter().map(|o| &o.address).collect();
-        let is_new = |at: &Address| !declared.contains(at) && graph.open.contains(at.as_str());
+        let is_new = |at: &Address| !declared.contains(at) && graph.undecided.contains(at.as_str());
         let outputs = plain.outputs().into_iter().filter(is_new);
         opinion.in_open_containers.extend(outputs);
         // Only the exact answers show what an open container holds.
-        opinion.has_doubts |= claims.has_all_nodes && !graph.open.containers.is_empty();
+        opinion.has_doubts |= to_verify.has_all_nodes && !graph.undecided.containers.is_empty();
         opinion
     }
 

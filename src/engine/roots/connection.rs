@@ -42,7 +42,7 @@ impl OutputExchange {
         })
     }
 
-    pub(super) fn link(self: &Arc<Self>, own: usize) -> Arc<RootConnection> {
+    pub(super) fn connection(self: &Arc<Self>, own: usize) -> Arc<RootConnection> {
         Arc::new(RootConnection {
             exchange: Arc::clone(self),
             own,
