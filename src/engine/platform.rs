@@ -25,6 +25,7 @@ pub(crate) struct Platform {
     pub(crate) start: PathBuf,
     /// The value of `path.cwd`.
     pub(crate) working_dir: PathBuf,
+    git_cache: Arc<git::GitCache>,
 }
 
 impl Platform {
@@ -34,6 +35,7 @@ impl Platform {
             variables: Arc::new(variables.into_iter().collect()),
             working_dir: start.clone(),
             start,
+            git_cache: Arc::default(),
         }
     }
 
@@ -44,6 +46,7 @@ impl Platform {
             variables: Arc::clone(&self.variables),
             start: self.start.clone(),
             working_dir: root.to_owned(),
+            git_cache: Arc::clone(&self.git_cache),
         }
     }
 

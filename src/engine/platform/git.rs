@@ -2,11 +2,13 @@
 
 mod base;
 mod batch;
+mod cache;
 mod history;
 mod range;
 mod snapshot;
 
 pub(crate) use base::{MergeBase, MergeBases};
+pub(crate) use cache::GitCache;
 pub(crate) use history::History;
 pub(crate) use range::{Edit, EditKind, Range, Step};
 pub(crate) use snapshot::{Snapshot, Snapshots};
@@ -19,6 +21,7 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::Arc;
 use std::{fmt, fs};
 
 /// The endings of the files whose edits show in the evaluation.
@@ -46,6 +49,7 @@ pub(crate) struct Git {
     program: PathBuf,
     directory: PathBuf,
     variables: Vec<(OsString, OsString)>,
+    cache: Arc<GitCache>,
 }
 
 impl Git {
@@ -58,6 +62,7 @@ impl Git {
             program: programs.find(is_program).unwrap_or_else(|| "git".into()),
             directory: home_of(root).to_owned(),
             variables: platform.public_variables(),
+            cache: Arc::clone(&platform.git_cache),
         }
     }
 

@@ -2,14 +2,8 @@
 
 use super::{Git, is_hash};
 use pravo_actors::{Ancestry, CommitHeader, CommitRelation};
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
-
-/// The headers that this process has read, by commit. Each root and each round needs the same.
-static HEADERS: Mutex<BTreeMap<String, CommitHeader>> = Mutex::new(BTreeMap::new());
-
-/// The pairs of a commit and an ancestor that this process has found. No fetch can change them.
-static ANCESTORS: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
 
 /// The history of a repository. It is asked about one commit of its own.
 #[derive(Debug)]
@@ -74,7 +68,12 @@ impl Ancestry for History {
     fn relations(&self, own: &str, others: &[&str]) -> Vec<CommitRelation> {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
 
-        let mut ancestors = ANCESTORS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ancestors = self
+            .git
+            .cache
+            .ancestors
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         for &other in others {
             if ancestors.contains(&(own.to_owned(), other.to_owned())) {
                 answers.insert(other.to_owned(), CommitRelation::Older);
@@ -107,7 +106,12 @@ impl Ancestry for History {
     }
 
     fn header(&self, own: &str) -> CommitHeader {
-        let mut headers = HEADERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut headers = self
+            .git
+            .cache
+            .headers
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
 
         // Only the raw text has the parents that a shallow clone lacks.
         if !headers.contains_key(own)

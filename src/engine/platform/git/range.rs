@@ -4,11 +4,11 @@ use super::{Git, is_hash};
 use pravo_model::Time;
 use pravo_model::newest::FinishedJob;
 use rustix::process::{Pid, Signal, kill_process};
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::sync::{Mutex, PoisonError};
+use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
 /// The time before its commit from which the first job on a state reads the history.
@@ -21,9 +21,6 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The character before each diff in the output of git.
 const SEPARATOR: &str = "\u{1}";
-
-/// The fetches that this process has tried. Each root and each round would try them again.
-static FETCHED: Mutex<BTreeSet<(PathBuf, Vec<String>)>> = Mutex::new(BTreeSet::new());
 
 /// The commits up to a job's own, each after its parents.
 pub(crate) struct Range {
@@ -219,7 +216,11 @@ impl Git {
 
     /// Tries once to fetch some commits with their history. It moves no branch, and asks nobody.
     fn fetch(&self, commits: Vec<String>) {
-        let mut tried = FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tried = self
+            .cache
+            .fetches
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         let remotes = self.text(&["remote"]).unwrap_or_default();
         let remote = remotes.lines().min_by_key(|name| *name != "origin");
         let Some(remote) =
