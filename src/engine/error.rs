@@ -102,6 +102,15 @@ impl Error {
         RunError::of(ErrorKind::Locked, Diagnostic::error(summary)).into()
     }
 
+    /// The advice is kept apart, since a command that waits for the lock prints only the summary.
+    pub(crate) fn locked_with_help(summary: String, help: impl Into<String>) -> Self {
+        RunError::of(
+            ErrorKind::Locked,
+            Diagnostic::error(summary).with_help(help),
+        )
+        .into()
+    }
+
     pub(crate) fn refused(summary: impl Into<String>) -> Self {
         RunError::of(ErrorKind::Refused, Diagnostic::error(summary)).into()
     }

@@ -196,17 +196,19 @@ impl BackendLock {
             who => format!(" ({})", one_line(who)),
         };
 
-        let summary = if holder.is_of_pravo() {
-            format!(
-                "pravo has locked {place}{who} for changes that are not in that file yet; wait for \
-                 it, let it apply where its records are, or {way_out} if those are lost"
+        if holder.is_of_pravo() {
+            Error::locked_with_help(
+                format!("pravo has locked {place}{who} for changes that are not in that file yet"),
+                format!(
+                    "wait for it, let it apply where its records are, or {way_out} if those are lost"
+                ),
             )
         } else {
-            format!(
-                "Terraform is working on {place}{who}; wait for it, or {way_out} if it was killed"
+            Error::locked_with_help(
+                format!("Terraform is working on {place}{who}"),
+                format!("wait for it, or {way_out} if it was killed"),
             )
-        };
-        Error::locked(summary)
+        }
     }
 
     /// Says how a person releases the lock with this ID.

@@ -105,10 +105,11 @@ impl TfstateLockShare {
                 };
 
             if started.elapsed() > TURN_TIMEOUT {
-                return Err(Error::locked(format!(
-                    "{} holds the lock of {place}; wait for it with -lock-timeout",
-                    other.as_deref().unwrap_or("another job")
-                )));
+                let holder = other.as_deref().unwrap_or("another job");
+                return Err(Error::locked_with_help(
+                    format!("{holder} holds the lock of {place}"),
+                    "wait for it with -lock-timeout",
+                ));
             }
             if !has_reported && let Some(other) = other {
                 let message = format!("Waiting for {other}, who holds the lock of {place}.");

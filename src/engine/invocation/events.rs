@@ -36,9 +36,11 @@ impl Invocation {
     /// Says once who holds a lock, if there is time to try again. The advice of the error is left
     /// out.
     pub(crate) fn announce_wait(&self, error: &Error, time_left: Duration) {
-        let text = error.to_string();
-        let reason = text.split("; ").next().unwrap_or(&text);
-        if matches!(error, Error::Locked(_)) && !time_left.is_zero() && self.is_new(reason) {
+        if let Error::Locked(errors) = error
+            && let Some(reason) = errors.first().map(|it| &it.summary)
+            && !time_left.is_zero()
+            && self.is_new(reason)
+        {
             let message = format!("Waiting, because {reason}.");
             self.emit(&Event::Waiting { message });
         }

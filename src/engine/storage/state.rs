@@ -247,10 +247,10 @@ impl Storage {
                 "wait for that apply, or run {} if it was cut off",
                 self.command(after_kill)
             );
-            return Err(Error::locked(format!(
-                "{}; {advice}",
-                lock.refusal(&self.spelling())
-            )));
+            return Err(Error::locked_with_help(
+                lock.refusal(&self.spelling()),
+                advice,
+            ));
         }
         Ok(())
     }
