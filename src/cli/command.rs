@@ -36,11 +36,12 @@ mod workspace;
 use crate::args::{Command, Metadata, Plugin, Policy, Providers};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use pravo_engine::Applied;
 
 /// Runs a command that needs a root.
 ///
 /// # Errors
-/// Returns the failure, ready to print.
+/// Fails if the command can't begin. Any later failure is printed here.
 pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> {
     if !matches!(
         command,
@@ -52,7 +53,16 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         backup::write(context, path)?;
     }
 
-    dispatch(context, command).map_err(|failure| unlock::with_id(context, failure))
+    Ok(dispatch(context, command).unwrap_or_else(|failure| report_failure(context, failure, None)))
+}
+
+/// Prints the failure that ends a command, with the counts of an apply that has begun.
+fn report_failure(context: &Context, failure: Failure, applied: Option<&Applied>) -> Code {
+    let failure = unlock::with_id(context, failure);
+    match applied {
+        Some(applied) => context.reporter.apply_failed(applied, &failure),
+        None => context.reporter.failure(&failure),
+    }
 }
 
 fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {

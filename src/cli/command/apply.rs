@@ -266,10 +266,11 @@ fn succeeded(
 /// Reports the counts of an apply that has begun. Any other error is passed on.
 fn failed(context: &Context, error: Error) -> Result<Code, Failure> {
     match error {
-        Error::Incomplete { applied, cause } => {
-            let failure = super::unlock::with_id(context, Failure::from(*cause));
-            Ok(context.reporter.apply_failed(&applied, &failure))
-        }
+        Error::Incomplete { applied, cause } => Ok(super::report_failure(
+            context,
+            Failure::from(*cause),
+            Some(&applied),
+        )),
         other => Err(other.into()),
     }
 }

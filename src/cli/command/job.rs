@@ -87,11 +87,7 @@ impl TrunkJob {
         result: Result<Code, Failure>,
         is_live: impl FnOnce(u64) -> bool,
     ) -> Code {
-        let code = result.unwrap_or_else(|failure| {
-            context
-                .reporter
-                .failure(&super::unlock::with_id(context, failure))
-        });
+        let code = result.unwrap_or_else(|failure| super::report_failure(context, failure, None));
         let Some(number) = self.number.filter(|_| self.is_whole) else {
             return code;
         };
