@@ -50,8 +50,8 @@ pub(crate) struct Transaction {
     /// The changes so far, which reach the log when it is closed.
     touched: Vec<TouchedNode>,
     progress: Progress,
-    /// The writes that have failed.
-    refused: Vec<FailedWrite>,
+    /// The recovery file is written anew at each failure, so it needs the earlier ones too.
+    failed_writes: Vec<FailedWrite>,
     /// The ID of the stored plan that is applied.
     plan: Option<String>,
     approvals: Vec<Approval>,
@@ -81,7 +81,7 @@ impl Transaction {
             open: None,
             touched: Vec::new(),
             progress: Progress::default(),
-            refused: Vec::new(),
+            failed_writes: Vec::new(),
             plan: None,
             approvals: Vec::new(),
             trunk: None,
@@ -113,18 +113,19 @@ impl Transaction {
     }
 
     /// Saves the failed writes to a recovery file, and returns an error that says how to continue.
-    fn save_for_recovery(&mut self, refused: FailedWrite, error: &Error) -> RunError {
-        let address = self.spelling.of(&refused.addr);
-        self.refused.push(refused);
+    fn save_for_recovery(&mut self, write: FailedWrite, error: &Error) -> RunError {
+        let address = self.spelling.of(&write.addr);
+        self.failed_writes.push(write);
         let recovery = Recovery {
             txn: self.id.clone(),
             lineage: self.locker.state().lineage().unwrap_or_default().to_owned(),
             created: self.clock.now(),
-            writes: self.refused.clone(),
+            writes: self.failed_writes.clone(),
         };
 
         let mut failure = match error {
-            // Only the holder of a node's lock may write its record.
+            // Only the holder of a node's lock may write its record. So if the record has changed,
+            // somebody has taken the lock away, as with `force-unlock`.
             Error::Conflict { .. } => {
                 let text = format!("lock lost: {error}");
                 RunError::of(ErrorKind::Locked, Diagnostic::error(text))
@@ -258,16 +259,18 @@ impl Handler<Appended> for Transaction {
             Err(error) => error,
         };
 
+        // The provider has already made the change. If its result were dropped, the next apply would
+        // create the object a second time.
         let (addr, record) = match append.write {
             Write::Put(record, _) => (record.addr.clone(), Some(*record)),
             Write::Remove(address, _) => (address, None),
         };
-        let refused = FailedWrite {
+        let write = FailedWrite {
             addr,
             expects: append.expects,
             record,
         };
-        Err(self.save_for_recovery(refused, &error))
+        Err(self.save_for_recovery(write, &error))
     }
 }
 
@@ -320,6 +323,8 @@ impl Handler<Close> for Transaction {
                 }
                 return open.finish(close.status, &close.summary, now).await;
             }
+
+            // Most plans write nothing. They would flood the log, and need a permission to write.
             if is_idle_plan {
                 return Ok(());
             }

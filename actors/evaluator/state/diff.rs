@@ -22,7 +22,7 @@ impl EvalState {
 
     /// Like [`EvalState::diff`], for a node whose input digest is up to date.
     pub(super) fn diff_with_known_inputs(&mut self, index: usize) -> NodeDecision {
-        // It reads a loop whose instances are unknown, so its configuration would be incomplete.
+        // A node that reads a loop with unknown instances has no complete configuration yet.
         if self.graph.undecided.holds(index) {
             return NodeDecision::Held;
         }

@@ -65,7 +65,7 @@ impl PlanRun<'_> {
             }
 
             // An earlier round has used that record to decide which instances exist. The graph
-            // itself may be wrong, which no further pass can mend.
+            // itself may be wrong, which no further pass can fix.
             if drifted.iter().any(|index| self.answered[*index]) {
                 return Ok(PropagationOutcome::Outdated);
             }
