@@ -214,20 +214,22 @@ fn label(inputs: &mut CueInputs, written: &str) -> Option<Label> {
     let text = written.trim();
     let text = text.strip_suffix(['?', '!']).unwrap_or(text).trim();
 
-    let name = match unquote_string(text) {
-        Ok(unquoted) => FieldName::Regular(unquoted),
-        Err(_) if !is_identifier(text) => {
-            let tree = parse(inputs, text)?;
-            let is_label = matches!(
-                tree.expr(tree.root?),
-                Expr::Paren(..) | Expr::Interpolation(_)
-            );
-            return is_label.then(|| Label::Computed(text.to_owned(), tree.into()));
+    if is_identifier(text) {
+        return Some(Label::Fixed(if text.starts_with(['#', '_']) {
+            FieldName::Special(inputs.ev.names.intern(text))
+        } else {
+            FieldName::Regular(text.to_owned())
+        }));
+    }
+
+    let tree = parse(inputs, text)?;
+    match tree.expr(tree.root?) {
+        Expr::Literal(..) => Some(Label::Fixed(FieldName::Regular(unquote_string(text).ok()?))),
+        Expr::Paren(..) | Expr::Interpolation(_) => {
+            Some(Label::Computed(text.to_owned(), tree.into()))
         }
-        Err(_) if text.starts_with(['#', '_']) => FieldName::Special(inputs.ev.names.intern(text)),
-        Err(_) => FieldName::Regular(text.to_owned()),
-    };
-    Some(Label::Fixed(name))
+        _ => None,
+    }
 }
 
 fn parse(inputs: &mut CueInputs, text: &str) -> Option<Tree> {
