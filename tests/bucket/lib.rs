@@ -53,6 +53,9 @@ pub enum Quirk {
     ShortPages,
     /// Others may write between the check of a condition and the write.
     Racy,
+    /// As under the policy in Terraform's manual, only this prefix may be listed, and a missing
+    /// object is denied.
+    ListsOnly(&'static str),
 }
 
 /// A failure of one request.

@@ -41,6 +41,17 @@ impl Store {
             self.objects.get(&request.key),
             Response::error(412, "PreconditionFailed"),
         );
+        if self
+            .quirks
+            .iter()
+            .any(|it| match (it, request.method.as_str()) {
+                (Quirk::ListsOnly(prefix), "LIST") => request.key != *prefix,
+                (Quirk::ListsOnly(_), "GET" | "HEAD") => found.is_none(),
+                _ => false,
+            })
+        {
+            return Some(Response::error(403, "AccessDenied"));
+        }
         if request.header("if-none-match").is_some() {
             return (found.is_some() && !self.has(Quirk::IgnoresIfNoneMatch)).then_some(failed);
         }
@@ -127,12 +138,13 @@ impl Store {
             .range(first.clone()..)
             .skip_while(|(key, _)| Some(*key) <= request.query.get("start-after"))
             .take_while(|(key, _)| key.starts_with(prefix));
+        let is_flat = !request.query.contains_key("delimiter");
         let directories = std::collections::BTreeSet::from_iter(
             below
                 .clone()
                 .filter_map(|(key, _)| Some(key[prefix.len()..].split_once('/')?.0)),
         );
-        let mut below = below.filter(|(key, _)| !key[prefix.len()..].contains('/'));
+        let mut below = below.filter(|(key, _)| is_flat || !key[prefix.len()..].contains('/'));
         let mut text = "<ListBucketResult>".to_owned();
         for (key, Object { bytes, tag, .. }) in below
             .by_ref()
@@ -143,7 +155,7 @@ impl Store {
                 "<Contents><Key>{key}</Key><ETag>\"{tag}\"</ETag><Size>{size}</Size></Contents>"
             );
         }
-        for name in directories.iter().filter(|_| first == prefix) {
+        for name in directories.iter().filter(|_| first == prefix && !is_flat) {
             text += &format!("<CommonPrefixes><Prefix>{prefix}{name}/</Prefix></CommonPrefixes>");
         }
         let next = below.next();

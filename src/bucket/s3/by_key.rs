@@ -1,7 +1,8 @@
 //! Lists a state under the policy that Terraform's manual recommends.
 //!
 //! That policy allows a listing only if its prefix is exactly the key of the state file. pravo's
-//! objects lie under `KEY.pravo/`, so such a listing has them too.
+//! objects lie under `KEY.pravo/`, and Terraform's lock is `KEY.tflock`, so such a listing has them
+//! too.
 
 use super::S3;
 use crate::failure::{Cause, Failure};
@@ -19,7 +20,8 @@ impl S3 {
             Err(failure) if failure.cause == Cause::Denied => failure,
             listed => return listed,
         };
-        let Some((key, _)) = prefix.rsplit_once(".pravo/") else {
+        let of_state = prefix.rsplit_once(".pravo/").map(|(key, _)| key);
+        let Some(key) = of_state.or_else(|| prefix.strip_suffix(".tflock")) else {
             return Err(denial);
         };
 

@@ -293,3 +293,26 @@ async fn what_a_failing_state_did_not_take_is_put_back_where_it_fits() {
     ];
     assert_eq!(fixture.edit().await, want);
 }
+
+#[tokio::test]
+async fn a_take_over_writes_nothing_if_two_addresses_would_share_a_file() {
+    for (memory, collides) in [
+        (MemoryStore::new(), false),
+        (MemoryStore::folding_case(), true),
+    ] {
+        let memory = Arc::new(memory);
+        let locker = open(&memory, &Arc::default()).await;
+        let before = memory.contents();
+
+        let file = crate::TakenOver {
+            stamp: &Default::default(),
+            records: &["Web", "web"].map(|it| (address(it), record(it))).into(),
+            outputs: &Default::default(),
+            dialect: None,
+            is_from_elsewhere: false,
+        };
+        let result = locker.import_tfstate(file, |_| true).await;
+        assert_eq!(result.is_err(), collides);
+        assert_eq!(memory.contents() == before, collides);
+    }
+}
