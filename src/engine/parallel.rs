@@ -1,4 +1,4 @@
-//! Runs work on several roots at once, each after those that it waits for.
+//! Runs blocking work on several threads, such as that of roots which wait for each other.
 
 use crate::cancel::CancelToken;
 use std::collections::BTreeSet;
@@ -80,6 +80,18 @@ pub(crate) fn each<I: Sync, T: Send>(
         AttemptOutcome::Done(work(&items[index]))
     });
     results.into_iter().flatten().collect()
+}
+
+/// Runs two functions side by side.
+pub(crate) fn join<A: Send, B>(first: impl Fn() -> A + Sync, second: impl FnOnce() -> B) -> (A, B) {
+    std::thread::scope(|scope| {
+        let Ok(thread) = std::thread::Builder::new().spawn_scoped(scope, &first) else {
+            return (first(), second());
+        };
+        let second = second();
+        let first = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
+        (first, second)
+    })
 }
 
 /// Returns the roots in the order in which they would run one at a time. Those of a cycle go last.

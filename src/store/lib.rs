@@ -49,7 +49,7 @@ pub use process::{Processes, SystemProcesses};
 pub use seal::Seal;
 pub use state::{
     History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES, Problem,
-    RECORDS, Records, State, VerifyFinding, VerifyReport, Versioned, address_of,
+    RECORDS, Records, State, VerifyFinding, VerifyReport, Versioned, address_of, read_meta,
 };
 
 use std::pin::{Pin, pin};

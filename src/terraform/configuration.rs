@@ -24,6 +24,7 @@ use crate::limits::{MAX_CALLS, MAX_MODULE_DEPTH};
 use crate::module::call::Call;
 use crate::module::names::Item;
 use crate::module::provider::BUILT_IN;
+use crate::module::resource::Repeat;
 use crate::module::resource::Resource;
 use crate::module::statement::Segment;
 use crate::module::{Module, files};
@@ -78,7 +79,7 @@ pub(crate) struct Called {
 }
 
 impl Called {
-    fn add_requirements(&self, all: &mut BTreeMap<String, Requirement>) {
+    fn add_requirements(&self, is_certain: bool, all: &mut BTreeMap<String, Requirement>) {
         let text = &self.text;
         let required = text
             .required_providers
@@ -108,7 +109,9 @@ impl Called {
             let source = text.source_of(&resource.provider.name.provider);
             let requirement = all.entry(source).or_default();
             requirement.types.insert(resource.kind.clone());
-            requirement.has_data_sources |= resource.category == crate::Category::Data;
+            requirement.is_always_read |= is_certain
+                && resource.category == crate::Category::Data
+                && matches!(resource.repeat, Repeat::Once);
         }
     }
 }
@@ -388,7 +391,7 @@ impl Configuration {
     pub fn requirements(&self) -> BTreeMap<String, Requirement> {
         let mut all = BTreeMap::new();
         for module in &self.modules {
-            module.add_requirements(&mut all);
+            module.add_requirements(self.has_one_instance(module), &mut all);
         }
 
         // The new attribute would change every trigger that holds a whole `terraform_data`. So only
@@ -406,10 +409,16 @@ impl Configuration {
     pub fn requirements_by_module(&self) -> BTreeMap<&[String], BTreeMap<String, Requirement>> {
         let modules = self.modules.iter().map(|module| {
             let mut own = BTreeMap::new();
-            module.add_requirements(&mut own);
+            module.add_requirements(self.has_one_instance(module), &mut own);
             (&module.path[..], own)
         });
         modules.collect()
+    }
+
+    /// Returns false if a `count`, a `for_each` or an `enabled` above a module may leave it out.
+    fn has_one_instance(&self, module: &Called) -> bool {
+        std::iter::successors(module.caller, |(caller, _)| self.modules[*caller].caller)
+            .all(|(caller, call)| matches!(self.text(caller).calls[call].repeat, Repeat::Once))
     }
 
     /// Returns its rules for the records that are not declared.

@@ -176,8 +176,9 @@ pub struct Requirement {
     pub versions: BTreeSet<String>,
     /// The types of resources and data sources that are used.
     pub types: BTreeSet<String>,
-    /// True if any of them is a data source, which every plan reads.
-    pub has_data_sources: bool,
+    /// True if one of them is a data source that exists whatever the variables say. Public modules
+    /// have many with `count = 0`, whose providers never have anything to do.
+    pub is_always_read: bool,
 }
 
 impl Requirement {

@@ -4,7 +4,7 @@ use super::Storage;
 use crate::error::Error;
 use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
-use pravo_model::meta::Cloud;
+use pravo_model::meta::{Cloud, Meta};
 use pravo_model::time::brief_span;
 use pravo_model::{BucketLocation, Event, LeaseStatus, Lock, LockKind, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
@@ -171,10 +171,23 @@ impl Storage {
     /// Opens a state for reading its objects as stored, without opening its seal.
     pub(crate) fn open_as_stored(&self, location: &StateLocation) -> Result<State, Error> {
         let state = self.wait(State::open_read(self.objects(location)?))?;
+        self.follow_clock_of(location)?;
+        Ok(state)
+    }
+
+    /// Reads the metadata of a state that the command will open later. Opening a state that does
+    /// not exist yet takes a second request, and once is enough for that.
+    pub(crate) fn peek_at_meta(&self, location: &StateLocation) -> Result<Option<Meta>, Error> {
+        let meta = self.wait(pravo_store::read_meta(self.objects(location)?.as_ref()))?;
+        self.follow_clock_of(location)?;
+        Ok(meta)
+    }
+
+    fn follow_clock_of(&self, location: &StateLocation) -> Result<(), Error> {
         if let StateLocation::Bucket(bucket) = location {
             self.follow_clock(self.bucket(bucket)?.as_ref());
         }
-        Ok(state)
+        Ok(())
     }
 
     /// Warns if the bucket is empty while a local directory has records, because the plan would

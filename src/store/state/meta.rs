@@ -73,7 +73,11 @@ impl State {
     }
 }
 
-pub(crate) async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
+/// Reads the metadata with one request. Unlike opening the state, this does not notice its loss.
+///
+/// # Errors
+/// Fails if it can't be read, is damaged or has a newer format.
+pub async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
     let Some(object) = objects.get(META).await? else {
         return Ok(None);
     };

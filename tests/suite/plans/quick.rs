@@ -182,6 +182,28 @@ fn the_most_specific_age_wins_and_an_idle_provider_is_not_started() {
 }
 
 #[test]
+fn a_provider_whose_data_sources_have_no_instance_is_not_started() {
+    let estate = as_folder(Estate::installed(""));
+    estate.world.write(
+        "lookup/main.tf",
+        r#"terraform {
+          required_providers { test = { source = "acme/test" } }
+        }
+        data "test_lookup" "inner" { name = "inner" }"#,
+    );
+    write(
+        &estate,
+        r#"data "test_lookup" "unused" {; count = 0; name = "unused"; }
+        module "unused" {; source = "./lookup"; for_each = {}; }"#,
+    );
+    estate.ends(0, "init");
+
+    estate.forget();
+    estate.ends(0, QUICK);
+    assert_eq!(estate.log(), [] as [Value; 0]);
+}
+
+#[test]
 fn neither_a_tag_nor_a_directory_of_sources_counts_as_a_path() {
     let estate = applied(
         r#"resource "test_thing" "web" {; name = "api"; tags = { Name = "app", Chart = "./chart" }; }"#,

@@ -5,7 +5,7 @@ use super::terraform::{KEY, folder};
 use super::{APPLY, assert_unlocked, seal, shell, status, store, together};
 use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::world::{Dice, has};
-use pravo_test_bucket::{BUCKET, Server};
+use pravo_test_bucket::{BUCKET, Quirk, Server};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -322,4 +322,30 @@ fn one_more_apply_finishes_a_take_over_a_move_and_an_import_after_a_stop_at_any_
             break;
         }
     }
+}
+
+#[test]
+fn a_first_plan_lists_the_missing_state_once() {
+    let server = Server::start(&[]);
+    let estate = before_take_over(&server);
+    server.store().clear_counts();
+
+    estate.ends(0, "plan -detailed-exitcode");
+    let log = server.store().log.clone();
+    assert_eq!(
+        log.iter().filter(|it| it.0.starts_with("LIST")).count(),
+        1,
+        "{log:?}"
+    );
+}
+
+#[test]
+fn a_take_over_needs_to_list_only_the_key_of_the_file() {
+    let server = Server::start(&[Quirk::ListsOnly(KEY), Quirk::ShortPages]);
+    let estate = before_take_over(&server);
+    write(&estate, &(base("db") + &thing("new", "")));
+
+    estate.apply();
+    assert_eq!(names(&estate), "db new web");
+    estate.ends(0, "plan -detailed-exitcode");
 }

@@ -8,7 +8,6 @@
 
 use super::compare::{EarlyComparison, TfstateStatus, compare};
 use super::init_record::InitRecord;
-use super::take_over::sync_of;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
@@ -140,8 +139,8 @@ impl Folder<'_> {
 
     /// Also notes the release.
     fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
-        let state = self.storage.open_as_stored(&settings.state)?;
-        let sync = sync_of(&state).cloned().unwrap_or_default();
+        let meta = self.storage.peek_at_meta(&settings.state)?;
+        let sync = meta.and_then(|it| it.terraform).unwrap_or_default();
         let tfstate = settings
             .backend
             .as_ref()

@@ -132,7 +132,7 @@ impl Installation for FolderInstallation {
                     .any(|(_, age)| *age != pravo_spec::Age::Always)
             })
         };
-        if requirement.has_data_sources
+        if requirement.is_always_read
             && let Some(early) = self.context.early_plugins.upgrade()
             && !has_ages()
         {

@@ -32,6 +32,7 @@ use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::{OpenedState, StateAccess, Variables};
+use crate::parallel;
 use crate::tfstate::TfstateContents;
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Dialect, TfstateSync};
@@ -224,8 +225,21 @@ impl Folder<'_> {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
         }
 
-        self.refuse_second_state(backend, &settings.state)?;
+        // Each of the two waits for the backend. A second state explains whatever the other finds.
+        let (only_state, file) = parallel::join(
+            || self.refuse_second_state(backend, &settings.state),
+            || self.file_to_import(backend, state, &sync, access),
+        );
+        only_state.and(file)
+    }
 
+    fn file_to_import(
+        &self,
+        backend: &Backend,
+        state: &State,
+        sync: &TfstateSync,
+        access: StateAccess,
+    ) -> Result<Option<TfstateContents>, Error> {
         let Some(place) = &backend.place.tfstate else {
             if sync.has_finished_import() {
                 return Ok(None);
@@ -243,10 +257,10 @@ impl Folder<'_> {
 
         // What is about to be written must come from the newest version of the file.
         let early =
-            EarlyComparison::take(self, place, &sync).filter(|_| access != StateAccess::Write);
-        let file = match early.map_or_else(|| compare(self, place, &sync), Ok)? {
+            EarlyComparison::take(self, place, sync).filter(|_| access != StateAccess::Write);
+        let file = match early.map_or_else(|| compare(self, place, sync), Ok)? {
             TfstateStatus::New(file) => *file,
-            TfstateStatus::Missing if needs_file(backend, place, &sync) => {
+            TfstateStatus::Missing if needs_file(backend, place, sync) => {
                 return Err(Error::Stale(vec![missing(place, &self.command_hints())]));
             }
             TfstateStatus::Missing if sync.tfstate.is_none() && !sync.has_changes => {
@@ -289,7 +303,9 @@ impl Folder<'_> {
     /// Returns true if another job has imported or published a file since a state was opened.
     fn has_newer_sync(&self, state: &State) -> Result<bool, Error> {
         let opened = sync_of(state).cloned().unwrap_or_default();
-        Ok(!self.current_sync(state)?.has_seen_same_files(&opened))
+        let meta = self.wait(pravo_store::read_meta(state.objects().as_ref()))?;
+        let current = meta.and_then(|it| it.terraform).unwrap_or_default();
+        Ok(!current.has_seen_same_files(&opened))
     }
 
     /// Prepares a file for replacing the records of a state. It warns of the resources that the
