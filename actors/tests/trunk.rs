@@ -78,6 +78,9 @@ struct History {
     /// True once all jobs are run again in their order, as a refusal advises. A further refusal is
     /// safe, and ends the history.
     follows_advice: bool,
+    /// True once a job without a number has applied in spite of a warning. The objects may then
+    /// differ from those of the queue, but still no commit may be lost or undone.
+    has_left_queue: bool,
     lines: Vec<String>,
 }
 
@@ -118,6 +121,7 @@ impl History {
             changed_by: BTreeMap::new(),
             is_refused: false,
             follows_advice: false,
+            has_left_queue: false,
             lines,
         }
     }
@@ -133,6 +137,9 @@ impl History {
                 if std::mem::take(&mut self.is_refused) {
                     self.waiting = Vec::from_iter(1..=COMMITS);
                     continue;
+                }
+                if !may_start && self.has_left_queue {
+                    return Ok(());
                 }
                 if !may_start {
                     return self.queue.check_end(&self.world);
@@ -196,8 +203,11 @@ impl History {
         };
         self.world.cloud.heal();
 
+        self.has_left_queue |= self.order != Order::Numbers && job.is_warned();
         self.check_calls(commit)?;
-        self.queue.check_turn(&self.world, commit)?;
+        if !self.has_left_queue {
+            self.queue.check_turn(&self.world, commit)?;
+        }
         if has_ended {
             let ending = self.running.remove(index).ending();
             self.note_ending(commit, &ending);

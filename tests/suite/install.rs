@@ -137,8 +137,8 @@ fn an_installed_plugin_needs_no_server_any_more() {
         refused.contains("pravo.lock.hcl") && refused.contains("\"pravo init\""),
         "{refused}"
     );
-    let mended = said(&run(false, &["init"]));
-    assert!(mended.contains("v1.2.0 (mirror)"), "{mended}");
+    let repaired = said(&run(false, &["init"]));
+    assert!(repaired.contains("v1.2.0 (mirror)"), "{repaired}");
 
     // A resource that is only recorded can still be destroyed on a new machine.
     fs::remove_dir_all(world.dir.join(".pravo")).unwrap();

@@ -11,10 +11,11 @@ use crate::{
     StateParts, TrunkOptions, codes,
 };
 use pravo_model::transaction::Commit;
-use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, ProcessStatus};
+use pravo_model::{ClockAndRng, Holder, HostId, ProcessStatus};
 use pravo_store::Processes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -82,8 +83,7 @@ pub(super) enum Ending {
     Succeeded,
     /// The job has failed, and may succeed if it is run again.
     Failed(String),
-    /// The job was refused, because a commit that it skips has to be applied first. A job without a
-    /// number is only warned, and here heeds that.
+    /// The job was refused, because a commit that it skips has to be applied first.
     Refused(String),
 }
 
@@ -119,6 +119,7 @@ pub(super) struct Job {
     life: Arc<Life>,
     turnstile: Arc<Turnstile>,
     session: Arc<Mutex<Weak<Session>>>,
+    is_warned: Arc<AtomicBool>,
     thread: Option<JoinHandle<Ending>>,
 }
 
@@ -132,6 +133,7 @@ struct Command {
     options: Options,
     /// The session while it applies.
     session: Arc<Mutex<Weak<Session>>>,
+    is_warned: Arc<AtomicBool>,
     process: Process,
     life: Arc<Life>,
     turnstile: Arc<Turnstile>,
@@ -182,7 +184,9 @@ impl Job {
         let turnstile = Arc::new(Turnstile::default());
         let life = Arc::new(Life::behind(Arc::clone(&turnstile)));
         let session = Arc::default();
+        let is_warned = Arc::default();
         let command = Command {
+            is_warned: Arc::clone(&is_warned),
             session: Arc::clone(&session),
             world: Arc::clone(world),
             commits: commits[..=commit].to_vec(),
@@ -202,6 +206,7 @@ impl Job {
             life,
             turnstile,
             session,
+            is_warned,
             thread: Some(thread),
         }
     }
@@ -209,6 +214,11 @@ impl Job {
     /// Lets it take some steps. Returns true if it has ended.
     pub(super) fn run(&self, steps: u64) -> bool {
         self.turnstile.run(steps)
+    }
+
+    /// Returns true once one of its plans has warned of a skipped commit.
+    pub(super) fn is_warned(&self) -> bool {
+        self.is_warned.load(Ordering::Relaxed)
     }
 
     /// Interrupts it, if it has begun to apply.
@@ -288,17 +298,12 @@ impl Command {
         let own = self.commits.last().unwrap();
         let running = world.start_as(own, life, locker, options, loaded)?;
         let plan = running.session.plan()?;
-        let heeds_warnings = self
-            .options
-            .trunk
-            .as_ref()
-            .is_some_and(|it| !it.allows_skipped);
-        if let Some(warning) = plan
+        if plan
             .warnings
             .iter()
-            .find(|it| heeds_warnings && it.starts_with("the skipped commit"))
+            .any(|it| it.starts_with("the skipped commit"))
         {
-            return Err(SkippedEffects::refusal(Diagnostic::error(warning)));
+            self.is_warned.store(true, Ordering::Relaxed);
         }
 
         let session = Arc::new(running.session);

@@ -69,7 +69,7 @@ fn a_record_that_was_edited_by_hand_is_written_under_its_lock_one_revision_highe
     let estate = lease_status("a: T; b: T");
     estate.ends(0, "state pull copy");
     estate.world.alter("copy/resources/a.json", |record| {
-        record["attributes"]["id"] = "mended".into()
+        record["attributes"]["id"] = "repaired".into()
     });
     estate.ends(0, "plan -replace a -refresh=all --reserve 1h --actor ann");
     estate.ends(4, "state push copy");
@@ -77,7 +77,7 @@ fn a_record_that_was_edited_by_hand_is_written_under_its_lock_one_revision_highe
     estate.ends(0, "state unlock a");
     has(&estate.ends(0, "state push copy"), "1 record written");
     has(&estate.ends(0, "state log"), "push a r1 -> r2");
-    assert_eq!(estate.record("a").unwrap()["attributes"]["id"], "mended");
+    assert_eq!(estate.record("a").unwrap()["attributes"]["id"], "repaired");
     estate.world.write("copy/resources/b.json", "{");
     has(
         &estate.ends(1, "state push copy -force"),
