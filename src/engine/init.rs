@@ -139,9 +139,9 @@ pub(crate) fn options(storage: &Storage, arguments: &InitOptions) -> Options {
 }
 
 /// Returns the word for the place that a plugin was taken from.
-pub(crate) fn origin(taken: PluginOrigin, found: &FoundProvider) -> String {
-    match taken {
+pub(crate) fn origin(origin: PluginOrigin, found: &FoundProvider) -> String {
+    match origin {
         PluginOrigin::Found => found.located.origin.to_string(),
-        taken => taken.to_string(),
+        other => other.to_string(),
     }
 }

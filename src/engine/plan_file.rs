@@ -155,7 +155,7 @@ impl PlanFile {
         // Under the lock no part can leave its marks and exit, which would look like a kill.
         let processes = SystemProcesses::new();
         saved.running.retain(|part| {
-            processes.liveness(&part.host, part.pid, part.pid_start.as_deref())
+            processes.process_status(&part.host, part.pid, part.pid_start.as_deref())
                 != ProcessStatus::Gone
         });
         work(saved)

@@ -56,25 +56,25 @@ impl Installer<'_> {
         before: Option<&Locked>,
     ) -> Result<Locked, InstallError> {
         let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
-        let mut answers = SearchResults::default();
+        let mut results = SearchResults::default();
         let version = match before {
             Some(locked) if !wanted.allows(&locked.version) => {
                 return Err(self.conflict_with_lock(source, &locked.version, constraint));
             }
             Some(locked) => Some(locked.version.clone()),
-            None => self.newest(source, &wanted, &mut answers),
+            None => self.newest(source, &wanted, &mut results),
         };
 
         let package = version
             .as_ref()
-            .and_then(|it| self.package(source, it, &mut answers));
+            .and_then(|it| self.package(source, it, &mut results));
         let (Some(version), Some((location, _, found))) = (version.clone(), package) else {
             let version = version.map_or(constraint.to_owned(), |it| it.to_string());
             return Err(InstallError::NotFound(format!(
                 "the provider {} was not found for {}; -fs-mirror or -net-mirror names another source\n  - {}",
                 format!("{source} {version}").trim_end(),
                 self.platform,
-                answers.looked.join("\n  - ")
+                results.looked.join("\n  - ")
             )));
         };
 

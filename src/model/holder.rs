@@ -202,8 +202,12 @@ pub enum LeaseStatus {
 
 /// Returns the status of a claim. If its process can't be checked, it is stale after ten minutes
 /// without renewal.
-pub fn lease_status(renewed_at: Option<Time>, liveness: ProcessStatus, now: Time) -> LeaseStatus {
-    let renewed_at = match (liveness, renewed_at) {
+pub fn lease_status(
+    renewed_at: Option<Time>,
+    process_status: ProcessStatus,
+    now: Time,
+) -> LeaseStatus {
+    let renewed_at = match (process_status, renewed_at) {
         (ProcessStatus::Alive, _) => return LeaseStatus::Live,
         (ProcessStatus::Unknown, Some(renewed_at)) => renewed_at,
         (ProcessStatus::Gone, _) | (ProcessStatus::Unknown, None) => return LeaseStatus::Stale,

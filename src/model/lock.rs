@@ -78,10 +78,10 @@ impl Lock {
 
     /// Returns the status of the lock. A reservation only ends when it expires. A lock is stale if
     /// its process is gone or, if that can't be checked, after ten minutes without renewal.
-    pub fn lease_status(&self, liveness: ProcessStatus, now: Time) -> LeaseStatus {
+    pub fn lease_status(&self, process_status: ProcessStatus, now: Time) -> LeaseStatus {
         match (self.kind, self.expires) {
             (LockKind::Lock, _) => {
-                lease_status(self.renewed_at.or(Some(self.since)), liveness, now)
+                lease_status(self.renewed_at.or(Some(self.since)), process_status, now)
             }
             (LockKind::Reservation, Some(expires)) if now < expires => LeaseStatus::Live,
             (LockKind::Reservation, _) => LeaseStatus::Stale,

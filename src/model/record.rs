@@ -76,7 +76,7 @@ impl Revision {
 
     /// Compares with the expected revision. If either has no generation, only the counts are
     /// compared.
-    pub fn fit(&self, expected: &Self) -> RevisionMatch {
+    pub fn compare_to(&self, expected: &Self) -> RevisionMatch {
         match (&self.generation, &expected.generation) {
             (Some(a), Some(b)) if a != b => RevisionMatch::Recreated,
             _ if self.count == expected.count => RevisionMatch::Same,
@@ -229,9 +229,9 @@ pub struct RecordExtras {
     /// The addresses that plans have moved it from since the last apply, oldest first.
     pub moved_from: Vec<Address>,
     /// The move that has begun to take it to another address.
-    pub departure: Option<Box<PendingMove>>,
+    pub pending_move: Option<Box<PendingMove>>,
     /// The earlier revisions that differ from this one only by the moves of plans.
-    pub trail: Option<Box<MoveHistory>>,
+    pub move_history: Option<Box<MoveHistory>>,
     /// The map keys that `ignore_changes` named. The configuration hash does not show them.
     pub ignored_keys: Vec<String>,
     /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
@@ -266,8 +266,8 @@ impl SharedDefault for RecordExtras {
         is_planned_import: false,
         is_imported: false,
         moved_from: Vec::new(),
-        departure: None,
-        trail: None,
+        pending_move: None,
+        move_history: None,
         ignored_keys: Vec::new(),
         destroy_commands: None,
         commit: None,
@@ -508,11 +508,11 @@ impl Record {
             let texts = self.extras.moved_from.iter().map(Address::to_string);
             out.put("moved_from", texts.collect::<Vec<_>>());
         }
-        if let Some(departure) = &self.extras.departure {
-            out.put("moving", serde_json::json!(departure));
+        if let Some(pending_move) = &self.extras.pending_move {
+            out.put("moving", serde_json::json!(pending_move));
         }
-        if let Some(trail) = self.trail() {
-            out.put("before_moves", serde_json::json!(trail));
+        if let Some(move_history) = self.move_history() {
+            out.put("before_moves", serde_json::json!(move_history));
         }
         out.put_some("commit", self.extras.commit.as_ref());
         out.put_some("files_hash", self.extras.files.as_ref());
@@ -613,8 +613,8 @@ impl RecordExtras {
             is_planned_import: fields.optional("planned_import")?.unwrap_or_default(),
             is_imported: fields.optional("adopted")?.unwrap_or_default(),
             moved_from: parse_addresses(fields.optional("moved_from")?)?.into(),
-            departure: fields.optional("moving")?,
-            trail: fields.optional("before_moves")?,
+            pending_move: fields.optional("moving")?,
+            move_history: fields.optional("before_moves")?,
             destroy_commands: fields.optional("destroy_commands")?,
             commit: fields.optional("commit")?,
             files: fields.optional("files_hash")?,

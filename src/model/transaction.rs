@@ -287,10 +287,10 @@ impl Transaction {
 
     /// Returns true if the status is `Running` although the process is gone or has stopped its
     /// heartbeat. A live lock of the run overrides this.
-    pub fn is_interrupted(&self, liveness: ProcessStatus, now: Time) -> bool {
+    pub fn is_interrupted(&self, process_status: ProcessStatus, now: Time) -> bool {
         let renewed_at = self.renewed_at.or(Some(self.started));
         self.status == Status::Running
-            && lease_status(renewed_at, liveness, now) == LeaseStatus::Stale
+            && lease_status(renewed_at, process_status, now) == LeaseStatus::Stale
     }
 
     /// Returns the canonical text of the transaction.

@@ -94,11 +94,11 @@ pub fn refresh_ignores_files(source: &str, type_name: &str) -> bool {
 }
 
 /// Returns what the answer of a type depends on, if it is a data source of the table.
-pub fn answer(mode: Mode, source: &str, type_name: &str) -> Option<ReadSharing> {
+pub fn read_sharing(mode: Mode, source: &str, type_name: &str) -> Option<ReadSharing> {
     let provider = public_name(source).filter(|_| mode == Mode::Data)?;
     let mut rows = DATA_SOURCES.iter();
-    let (.., answer) = rows.find(|(of, name, _)| *name == type_name && *of == provider)?;
-    Some(*answer)
+    let (.., sharing) = rows.find(|(of, name, _)| *name == type_name && *of == provider)?;
+    Some(*sharing)
 }
 
 /// Returns true for a resource whose provider learns only from a read that its time has passed.
@@ -108,26 +108,26 @@ pub fn expires_only_when_read(type_name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Mode, ReadSharing, answer};
+    use super::{Mode, ReadSharing, read_sharing};
 
     #[test]
     fn a_row_holds_only_for_a_data_source_of_its_own_provider() {
         let own = "registry.terraform.io/hashicorp/aws";
         assert_eq!(
-            answer(Mode::Data, own, "aws_region"),
+            read_sharing(Mode::Data, own, "aws_region"),
             Some(ReadSharing::PerProcess)
         );
 
-        assert_eq!(answer(Mode::Managed, own, "aws_region"), None);
+        assert_eq!(read_sharing(Mode::Managed, own, "aws_region"), None);
         assert_eq!(
-            answer(Mode::Data, own, "aws_secretsmanager_random_password"),
+            read_sharing(Mode::Data, own, "aws_secretsmanager_random_password"),
             None
         );
         for other in [
             "registry.terraform.io/acme/aws",
             "example.com/hashicorp/aws",
         ] {
-            assert_eq!(answer(Mode::Data, other, "aws_region"), None);
+            assert_eq!(read_sharing(Mode::Data, other, "aws_region"), None);
         }
     }
 }

@@ -309,10 +309,10 @@ pub fn read_cause(
 /// is the recorded one. `version` is that of the installed plugin.
 pub fn has_lasting_answer(record: &Record, version: &str) -> bool {
     let origin = &record.origin;
-    let answer = known_types::answer(record.mode, &origin.provider, &origin.type_name);
+    let sharing = known_types::read_sharing(record.mode, &origin.provider, &origin.type_name);
 
     // A plugin without a version is a local build, which may have changed.
-    answer == Some(ReadSharing::PerArguments)
+    sharing == Some(ReadSharing::PerArguments)
         && !version.is_empty()
         && origin.provider_version == version
         && doubt(record, None).is_none()

@@ -22,7 +22,7 @@ impl StaleRecord {
     /// Returns the reason why the plan is stale, in the spelling of a root.
     pub fn text(&self, spelling: &Spelling) -> String {
         let address = spelling.of(&self.address);
-        let mut text = if self.found.fit(&self.expected) == RevisionMatch::Recreated {
+        let mut text = if self.found.compare_to(&self.expected) == RevisionMatch::Recreated {
             format!("{address} was removed and created again since the plan was made")
         } else if self.found.count == self.expected.count {
             format!("another plan has moved a different record to {address}")

@@ -120,7 +120,7 @@ impl Locker {
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return LeaseStatus::Stale;
         }
-        lock.lease_status(self.liveness(&lock.holder), self.clock.now())
+        lock.lease_status(self.process_status(&lock.holder), self.clock.now())
     }
 
     /// Fails if a held lock blocks an operation on the whole state.
@@ -151,14 +151,15 @@ impl Locker {
     }
 
     /// Checks if the process of a holder is running.
-    pub fn liveness(&self, holder: &Holder) -> ProcessStatus {
+    pub fn process_status(&self, holder: &Holder) -> ProcessStatus {
         let Holder {
             host,
             pid,
             pid_start,
             ..
         } = holder;
-        self.processes.liveness(host, *pid, pid_start.as_deref())
+        self.processes
+            .process_status(host, *pid, pid_start.as_deref())
     }
 
     /// Returns true if the node is reserved for another actor.
@@ -186,8 +187,8 @@ impl Locker {
             return false;
         }
 
-        let liveness = self.liveness(&transaction.holder);
-        transaction.is_interrupted(liveness, self.clock.now())
+        let process_status = self.process_status(&transaction.holder);
+        transaction.is_interrupted(process_status, self.clock.now())
     }
 
     /// Returns the stopped apply that a lock names. The lock is either its own, or one that took

@@ -27,7 +27,7 @@ pub trait Processes: Send + Sync + 'static {
 
     /// Checks if a recorded process is still running. That is only possible on the same machine,
     /// and needs the start time, because process ids are reused.
-    fn liveness(&self, host: &HostId, pid: u32, start: Option<&str>) -> ProcessStatus {
+    fn process_status(&self, host: &HostId, pid: u32, start: Option<&str>) -> ProcessStatus {
         let own = self.host();
         if pid == 0 || !own.is_same(host) {
             return ProcessStatus::Unknown;
@@ -133,7 +133,7 @@ mod tests {
             (Machine(here, Some("8:00 UTC")), here, "9:00 UTC", Gone),
             (Machine(here, Some("8:00 UTC")), here, "9:00", Unknown),
         ] {
-            let found = machine.liveness(&HostId::new(host), 7, Some(start));
+            let found = machine.process_status(&HostId::new(host), 7, Some(start));
             assert_eq!(found, want, "{} {:?} {host} {start}", machine.0, machine.1);
         }
     }

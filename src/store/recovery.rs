@@ -190,7 +190,7 @@ impl State {
         let found = stored
             .as_ref()
             .map_or_else(Revision::none, |stored| stored.at());
-        if found.fit(&failed_write.expects) != RevisionMatch::Same {
+        if found.compare_to(&failed_write.expects) != RevisionMatch::Same {
             return Ok(PutBack::Moved { found });
         }
         match (&failed_write.record, &stored) {

@@ -9,7 +9,7 @@
 //!
 //! Read next: `src/plan/reach.rs` compares one node with its record.
 
-use super::diff::present;
+use super::diff::declared_node;
 use super::{EvalState, NodeDecision, NodeEvalState, PlanInput};
 use pravo_model::{Mode, Record};
 use pravo_plan::propagation::DirtyReason;
@@ -136,7 +136,7 @@ impl EvalState {
         let address = &record.addr;
 
         // The recorded hash stands in for the present one, which leaves only the other causes.
-        let present = present(
+        let declared = declared_node(
             &self.graph,
             index,
             Some(record),
@@ -145,7 +145,7 @@ impl EvalState {
         );
 
         let config = provider.map(|provider| &provider.summary);
-        let read_cause = match present.mode {
+        let read_cause = match declared.mode {
             Mode::Data => self.data_read(index, config),
             Mode::Managed => self.resource_read(index, record, &[], config),
         };
@@ -156,6 +156,6 @@ impl EvalState {
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
             || self.graph.undecided.holds(index)
-            || !reach::causes(Some(record), &present, input.drifted.contains(address)).is_empty()
+            || !reach::causes(Some(record), &declared, input.drifted.contains(address)).is_empty()
     }
 }

@@ -1,7 +1,7 @@
 //! Evaluates the configuration of a node, so that two commits can be compared with its record.
 
 use super::EvalState;
-use super::diff::present;
+use super::diff::declared_node;
 use pravo_model::{Data, Mode, hash};
 use pravo_plan::Reason;
 use pravo_plan::reach::{self, DeclaredNode};
@@ -49,7 +49,7 @@ impl EvalState {
         let record = self.record(index);
         let now = DeclaredNode {
             triggers: Some(&triggers),
-            ..present(&graph, index, record, hash.as_deref(), &[])
+            ..declared_node(&graph, index, record, hash.as_deref(), &[])
         };
         let unknown_config = hash.is_none().then_some(&config);
         let facts = (now, unknown_config, &provider, statements);

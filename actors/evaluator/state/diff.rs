@@ -87,12 +87,12 @@ impl EvalState {
         let provider = self.provider(&node.decl.resource_type.provider_key)?;
         let waits_for = self.pending_upstream(index);
         let record = self.record(index);
-        let present = DeclaredNode {
+        let declared = DeclaredNode {
             triggers: Some(&triggers),
-            ..present(&graph, index, record, hash.as_deref(), &waits_for)
+            ..declared_node(&graph, index, record, hash.as_deref(), &waits_for)
         };
         let drift = self.input.drifted.contains(address);
-        let mut causes = reach::causes(record, &present, drift);
+        let mut causes = reach::causes(record, &declared, drift);
         let requests = self.input.requests.get(address);
         causes.extend(requests.into_iter().flatten().cloned());
         if lacks_marks && causes.is_empty() {
@@ -299,7 +299,7 @@ impl EvalState {
         let of = &decl.resource_type;
         self.input.refresh != Refresh::All
             && !self.input.full
-            && known_types::answer(decl.mode, &of.source, &of.type_name).is_some()
+            && known_types::read_sharing(decl.mode, &of.source, &of.type_name).is_some()
     }
 
     fn diff_data(
@@ -460,7 +460,7 @@ fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<NodeDecision
 }
 
 /// Returns the current facts about a declared node.
-pub(super) fn present<'a>(
+pub(super) fn declared_node<'a>(
     graph: &'a ResourceGraph,
     index: usize,
     record: Option<&Record>,

@@ -4,7 +4,7 @@
 //! apply that recorded such an answer would lock out all others, and make their plans stale. An
 //! answer is *unused* if all its readers come out the same with the record. In doubt it is used.
 
-use super::diff::present;
+use super::diff::declared_node;
 use super::{EvalState, PublishedValue};
 use crate::graph::ephemerals::EphemeralKind;
 use crate::run::RunError;
@@ -89,9 +89,9 @@ impl EvalState {
         let Some(record) = self.record(index) else {
             return false;
         };
-        let present = present(&graph, index, Some(record), Some(&record.config_hash), &[]);
+        let declared = declared_node(&graph, index, Some(record), Some(&record.config_hash), &[]);
 
-        reach::causes(Some(record), &present, false).is_empty()
+        reach::causes(Some(record), &declared, false).is_empty()
             && !reach::has_other_provider_config(record, &provider.summary)
             && !record
                 .extras

@@ -273,14 +273,14 @@ impl Run<'_> {
                 // A plugin that crashed may have reached the cloud first. Even one that refused an
                 // update may have made half of it, so the next plan has to read the object.
                 let is_unknown = problem.is_lost() || self.cancellation().are_calls_stopped();
-                let stopped = self.provider_failed(problem);
+                let failure = self.provider_failed(problem);
                 if is_unknown {
-                    return Err(self.outcome_unknown(is_create, replaces, stopped).await);
+                    return Err(self.outcome_unknown(is_create, replaces, failure).await);
                 }
                 if !is_create {
                     self.mark_due().await?;
                 }
-                return Err(stopped);
+                return Err(failure);
             }
         };
 
@@ -295,8 +295,8 @@ impl Run<'_> {
             && self.cancellation().are_calls_stopped()
             && let Some(error) = result.error.take()
         {
-            let stopped = StepFailure::Failed(error);
-            return Err(self.outcome_unknown(is_create, replaces, stopped).await);
+            let failure = StepFailure::Failed(error);
+            return Err(self.outcome_unknown(is_create, replaces, failure).await);
         }
 
         // Some providers store other values than the configured ones, which the record has to know.

@@ -102,7 +102,7 @@ async fn answer_of(
         return read.await;
     };
 
-    let question = ReadKey {
+    let key = ReadKey {
         plan: work.txn.clone(),
         type_name: work.type_name.to_string(),
         config_hash: hash.clone(),
@@ -110,7 +110,7 @@ async fn answer_of(
     asked
         .plugin
         .shared_answers()
-        .get(question, &task.config, read)
+        .get(key, &task.config, read)
         .await
 }
 

@@ -36,7 +36,7 @@ impl ApplyRun<'_> {
         let confirm = async |stored: &mut Versioned<Record>| {
             let extras = &mut stored.value.extras;
             extras.moved_from.clear();
-            extras.trail = None;
+            extras.move_history = None;
             extras.is_planned_import = false;
             extras.commit = commit.map(|it| it.hash.as_str().into());
 

@@ -56,14 +56,14 @@ impl ApplyRun<'_> {
         let going = removed
             .map(|change| &change.address)
             .chain(self.later.iter().filter(is_removed));
-        let known = RecordIndex::new(graph, records.clone());
-        let mut users = self.new_indirect_users(&known);
+        let record_index = RecordIndex::new(graph, records.clone());
+        let mut users = self.new_indirect_users(&record_index);
 
         let all = records.values().map(|stored| &stored.value);
         let direct = new_dependents(&self.plan, self.changes(), &self.later, all).into_iter();
         users.extend(direct.map(|(used, by)| (used.clone(), by.clone())));
 
-        let mut gate = DestroyGate::new(graph, known, is_destroy, going.cloned().collect());
+        let mut gate = DestroyGate::new(graph, record_index, is_destroy, going.cloned().collect());
         gate.new_dependents = users;
         gate
     }

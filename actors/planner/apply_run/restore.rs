@@ -59,7 +59,7 @@ async fn check_readers(
     refreshed: &BTreeSet<&Address>,
 ) -> Result<(), RunError> {
     let graph = &context.graph;
-    let mut claims = ResultsToVerify::default();
+    let mut to_verify = ResultsToVerify::default();
     let mut affected = Vec::new();
 
     for change in &plan.changes {
@@ -70,7 +70,7 @@ async fn check_readers(
             (None, false) | (Some(_), true) => affected.push(change.address.clone()),
             (Some(index), false) if is_reader => {
                 let hash = state.and_then(|it| it.config_hash.as_deref());
-                claims
+                to_verify
                     .hashes
                     .extend(hash.map(|it| (index, Some(it.to_owned()))));
             }
@@ -78,7 +78,7 @@ async fn check_readers(
         }
     }
 
-    let opinion = context.evaluator.ask(AskSecondOpinion(claims)).await??;
+    let opinion = context.evaluator.ask(AskSecondOpinion(to_verify)).await??;
     affected.extend(opinion.objections.into_iter().map(|(address, _)| address));
     if affected.is_empty() {
         return Ok(());

@@ -50,11 +50,11 @@ impl ApplyRun<'_> {
         let reached = graph
             .graph
             .reachable(changed.filter_map(|node| graph.index(node)));
-        let claims = self.claims(applied, &reached)?;
+        let to_verify = self.results_to_verify(applied, &reached)?;
         let mut opinion = self
             .context
             .evaluator
-            .ask(AskSecondOpinion(claims))
+            .ask(AskSecondOpinion(to_verify))
             .await??;
         // Other applies may have run since a saved plan was made.
         let is_of_others = |(address, _): &mut (Address, VerifyMismatch)| {
@@ -119,7 +119,11 @@ impl ApplyRun<'_> {
     }
 
     /// Returns what this apply claims about the state, for the second opinion to check.
-    fn claims(&self, applied: &Applied, reached: &[bool]) -> Result<ResultsToVerify, RunError> {
+    fn results_to_verify(
+        &self,
+        applied: &Applied,
+        reached: &[bool],
+    ) -> Result<ResultsToVerify, RunError> {
         let checked = self.checked_nodes();
         let written: HashMap<&Address, &String> = self
             .tasks

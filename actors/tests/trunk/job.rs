@@ -104,7 +104,7 @@ impl Processes for Process {
         Some(self.name.clone())
     }
 
-    fn liveness(&self, _: &HostId, _: u32, start: Option<&str>) -> ProcessStatus {
+    fn process_status(&self, _: &HostId, _: u32, start: Option<&str>) -> ProcessStatus {
         if start.is_some_and(|name| self.living.lock().unwrap().contains(name)) {
             ProcessStatus::Alive
         } else {

@@ -141,14 +141,14 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
     let mut report = roots.plan(&options)?.report();
 
-    let mut answers = Explanations::default();
+    let mut explanations = Explanations::default();
     let explained = report.explain();
     for (dir, address) in &asked {
         if let Some((_, all)) = explained.iter().find(|(root, _)| root.dir == *dir) {
-            answers.add(&context.project, Some(dir), all, address.as_slice())?;
+            explanations.add(&context.project, Some(dir), all, address.as_slice())?;
         }
     }
-    answers.report(context);
+    explanations.report(context);
 
     // A refused plan has its reasons too, so only a root without a plan is a failure here.
     report.roots.retain(|it| it.plan.is_none());

@@ -143,17 +143,13 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
     options.refresh_only = true;
     options.selection = arguments.part.selection();
 
-    let applying = args::ApplyFlags {
+    let flags = args::ApplyFlags {
         auto_approve: true,
         policy: Vec::new(),
         reserve: None,
         planning: arguments.planning,
     };
-    plan_and_apply(context, &applying, options)?.report(
-        context,
-        TrunkJob::default(),
-        Duration::ZERO,
-    )
+    plan_and_apply(context, &flags, options)?.report(context, TrunkJob::default(), Duration::ZERO)
 }
 
 /// Fails if Terragrunt reads the outputs of other units from their state files, and pravo

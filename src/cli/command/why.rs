@@ -16,9 +16,9 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
 
     let all = context.project.why(&options)?;
-    let mut answers = Explanations::default();
-    answers.add(&context.project, None, &all, &arguments.addresses)?;
-    answers.report(context);
+    let mut explanations = Explanations::default();
+    explanations.add(&context.project, None, &all, &arguments.addresses)?;
+    explanations.report(context);
     Ok(Code::Done)
 }
 

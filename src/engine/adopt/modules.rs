@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// Adds the modules that are installed to a folder.
 pub(super) fn read(context: &Context, folder: &mut Folder) -> Result<(), Error> {
     let loader = context.module_loader();
-    let installed = FolderInstallation::new(context);
+    let installation = FolderInstallation::new(context);
     let calls = folder
         .calls()
         .map_err(|ReadError(error)| Error::Specification(vec![error]))?;
@@ -20,7 +20,7 @@ pub(super) fn read(context: &Context, folder: &mut Folder) -> Result<(), Error> 
         let mut is_missing =
             entry.source.starts_with('.') && !context.root.join(&entry.source).is_dir();
         let read = loader.read(&entry.clone().into(), &mut |module| {
-            installed
+            installation
                 .module_directory(module)
                 .inspect_err(|_| is_missing = true)
         });

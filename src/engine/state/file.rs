@@ -45,7 +45,7 @@ impl StateFile {
             None => empty(context),
         };
         let beside = context.storage.open_as_stored(&settings.state)?;
-        if sync_of(&beside).is_some_and(|it| !it.is_superseded_by(&file.stamp)) {
+        if sync_of(&beside).is_some_and(|it| !it.is_superseded_by(&file.version)) {
             context.warn_once(format!(
                 "pravo has applied beside {place}, so that file is out of date and stays as it \
                  is; the records are in {}",
@@ -63,16 +63,16 @@ impl StateFile {
             tfstate_extras: TfstateExtras {
                 is_terraform: true,
                 dialect: file.dialect.unwrap_or_default(),
-                stamp: file.stamp,
+                version: file.version,
             },
         }))
     }
 
     /// Lets the file spell providers as another one does, from which it gets records.
     pub(super) fn spell_like(&mut self, other: &State) {
-        let stamp = sync_of(other).and_then(|it| it.tfstate.as_ref());
-        for (source, spelt) in stamp.into_iter().flat_map(|it| &it.sources) {
-            let own = self.tfstate_extras.stamp.sources.entry(source.clone());
+        let version = sync_of(other).and_then(|it| it.tfstate.as_ref());
+        for (source, spelt) in version.into_iter().flat_map(|it| &it.sources) {
+            let own = self.tfstate_extras.version.sources.entry(source.clone());
             own.or_insert_with(|| spelt.clone());
         }
     }
@@ -82,8 +82,8 @@ impl StateFile {
         let records = context.wait(self.state.records())?;
         let records = Vec::from_iter(records.values().map(|it| &it.value));
         let outputs = context.wait(self.state.outputs())?.unwrap_or_default();
-        let stamp = &mut self.tfstate_extras.stamp;
-        stamp.serial = stamp.serial.saturating_add(1);
+        let version = &mut self.tfstate_extras.version;
+        version.serial = version.serial.saturating_add(1);
         let export = tfstate::export(
             &records,
             &outputs,
@@ -96,7 +96,7 @@ impl StateFile {
             .ok_or_else(|| Error::locked(format!("Terraform is working on {place}")))?;
         let stored = StoredFile::read(context, place)?;
         let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
-        if digest.unwrap_or_default() == self.tfstate_extras.stamp.sha256
+        if digest.unwrap_or_default() == self.tfstate_extras.version.sha256
             && stored.replace(
                 context,
                 place,
@@ -115,7 +115,7 @@ impl StateFile {
 /// Returns the first version of a new file.
 fn empty(context: &Context) -> TfstateContents {
     let mut file = TfstateContents::default();
-    file.stamp = TfstateVersion {
+    file.version = TfstateVersion {
         lineage: TransactionId::make(&*context.clock()).to_string(),
         ..TfstateVersion::default()
     };

@@ -211,7 +211,7 @@ fn one(
             Err(Error::failed(format!("{name} is not locked")))
         }
         UnlockOutcome::Live(lock) => {
-            let advice = match locker.liveness(&lock.holder) {
+            let advice = match locker.process_status(&lock.holder) {
                 ProcessStatus::Alive => {
                     "that command still runs: stop it, or release its lock with -force"
                 }

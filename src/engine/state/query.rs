@@ -89,10 +89,10 @@ fn sensitive(records: &Records, outputs: &Outputs, schemas: &mut Schemas) -> Vec
     let mut found = Vec::new();
     for stored in records.values() {
         let record: &Record = &stored.value;
-        let public = AttributeVisibility::of(record, schemas);
+        let visibility = AttributeVisibility::of(record, schemas);
         let attributes = record.attributes.value();
         let names = attributes.as_object().into_iter().flat_map(Map::keys);
-        let hidden = names.filter(|name| !public.holds(name));
+        let hidden = names.filter(|name| !visibility.holds(name));
         found.extend(
             hidden.map(|name| path(&["resources", record.addr.as_str(), "attributes", name])),
         );

@@ -89,9 +89,9 @@ impl State {
             return Vec::new();
         };
 
-        let public = AttributeVisibility::of(&record.0, &mut schemas);
+        let visibility = AttributeVisibility::of(&record.0, &mut schemas);
         let attributes = values.into_iter().map(|(name, value)| Attribute {
-            value: (value.is_null() || public.holds(&name)).then_some(value),
+            value: (value.is_null() || visibility.holds(&name)).then_some(value),
             name,
         });
         attributes.collect()

@@ -33,10 +33,10 @@ impl Runner<'_> {
                 continue;
             }
 
-            let liveness = manifest
+            let process_status = manifest
                 .holder()
-                .map_or(ProcessStatus::Unknown, |it| locker.liveness(&it));
-            match (liveness, self.options.only_cleans_up) {
+                .map_or(ProcessStatus::Unknown, |it| locker.process_status(&it));
+            match (process_status, self.options.only_cleans_up) {
                 (ProcessStatus::Gone, _) | (ProcessStatus::Unknown, true) => {
                     self.destroy(&manifest, self.prepare_again(&manifest), &mut cleanup);
                 }

@@ -17,7 +17,7 @@ const MAX_WHOLE_BLOCK: usize = 16;
 #[derive(Debug, Default)]
 pub(crate) struct TfstateContents {
     /// Its version.
-    pub(crate) stamp: TfstateVersion,
+    pub(crate) version: TfstateVersion,
     /// The records of its resources and data sources, without their dependencies.
     pub(crate) records: BTreeMap<Address, Record>,
     /// Its outputs.
@@ -54,14 +54,14 @@ impl TfstateContents {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;
         let mut state = Tfstate::of_file(&file)?;
-        let stamp = TfstateVersion {
+        let version = TfstateVersion {
             lineage: file.lineage.clone(),
             serial: file.serial,
             sha256: sha256_hex(text.as_bytes()),
             ..TfstateVersion::default()
         };
         let mut whole = Self {
-            stamp,
+            version,
             outputs: std::mem::take(&mut state.outputs),
             release: file
                 .terraform_version
@@ -99,7 +99,7 @@ impl TfstateContents {
                 whole.providers.insert(source(written).to_owned());
                 if provider.source != source(written) {
                     whole
-                        .stamp
+                        .version
                         .sources
                         .insert(provider.source.clone(), source(written).to_owned());
                 }
@@ -190,14 +190,14 @@ impl TfstateContents {
             let marks = old.extras.sensitive.iter().chain(&new.extras.sensitive);
             record.extras.sensitive = BTreeSet::from_iter(marks.cloned()).into_iter().collect();
             record.extras.private = new.extras.private.clone();
-            record.extras.trail = None;
+            record.extras.move_history = None;
         }
     }
 
     /// Returns the parts that go into a state.
     pub(crate) fn contents(&self) -> TakenOver<'_> {
         TakenOver {
-            stamp: &self.stamp,
+            version: &self.version,
             records: &self.records,
             outputs: &self.outputs,
             dialect: self.dialect,
@@ -305,7 +305,7 @@ fn is_settled(record: &Record) -> bool {
         && !record.is_marked()
         && extras.triggers.is_empty()
         && extras.moved_from.is_empty()
-        && extras.departure.is_none()
+        && extras.pending_move.is_none()
 }
 
 fn has_same_object(old: &Record, new: &Record) -> bool {

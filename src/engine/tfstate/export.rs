@@ -19,10 +19,10 @@ const TERRAFORM_VERSION: &str = "1.5.0";
 pub(crate) struct TfstateExtras {
     /// True if the records belong to a Terraform folder.
     pub(crate) is_terraform: bool,
-    /// The tool whose host a provider gets if the stamp does not have it.
+    /// The tool whose host a provider gets if `version` does not have it.
     pub(crate) dialect: Dialect,
     /// The lineage, the serial number and the sources to write.
-    pub(crate) stamp: TfstateVersion,
+    pub(crate) version: TfstateVersion,
 }
 
 /// A state file, and the names that things have in it.
@@ -60,7 +60,7 @@ pub(crate) fn export(
     let providers = ProviderNames::of(instances, tfstate_extras.is_terraform);
     let provider = |record: &Record| {
         let mut name = providers.get(&record.origin.provider, &record.origin.provider_key);
-        name.source = match tfstate_extras.stamp.sources.get(&name.source) {
+        name.source = match tfstate_extras.version.sources.get(&name.source) {
             Some(original) => original.clone(),
             None => tfstate_extras.dialect.spell(&name.source),
         };
@@ -114,14 +114,14 @@ pub(crate) fn export(
 
     // A job that gets only this file has to follow the same release.
     let release = tfstate_extras
-        .stamp
+        .version
         .release
         .map(|minor| format!("1.{minor}.0"));
     let file = json!({
         "version": 4,
         "terraform_version": release.as_deref().unwrap_or(TERRAFORM_VERSION),
-        "serial": tfstate_extras.stamp.serial,
-        "lineage": tfstate_extras.stamp.lineage,
+        "serial": tfstate_extras.version.serial,
+        "lineage": tfstate_extras.version.lineage,
         "outputs": outputs.in_terraform_form(),
         "resources": Vec::from_iter(resources),
     });

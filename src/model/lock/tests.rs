@@ -49,7 +49,7 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
 fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_renewal() {
     let lock = Lock::parse(LOCK.as_bytes()).unwrap();
     use ProcessStatus::{Alive, Gone, Unknown};
-    for (liveness, minute, lease_status) in [
+    for (process_status, minute, lease_status) in [
         (Alive, 12, LeaseStatus::Live),
         (Alive, 13, LeaseStatus::Live),
         (Unknown, 12, LeaseStatus::Live),
@@ -57,9 +57,9 @@ fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_r
         (Gone, 0, LeaseStatus::Stale),
     ] {
         assert_eq!(
-            lock.lease_status(liveness, at(minute)),
+            lock.lease_status(process_status, at(minute)),
             lease_status,
-            "{liveness:?} {minute}"
+            "{process_status:?} {minute}"
         );
     }
     let mut ahead = lock;

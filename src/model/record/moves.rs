@@ -19,7 +19,7 @@ pub struct PendingMove {
 pub struct MoveHistory {
     /// The first revision at each address.
     since: BTreeMap<Address, u64>,
-    /// The revision that the last move wrote. Any other change ends the trail.
+    /// The revision that the last move wrote. Any other change ends the history.
     until: u64,
     /// The old address, if an apply has made the move. No later plan takes that back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -98,42 +98,45 @@ impl MoveBatch {
     }
 
     /// Returns the mark for a record that is about to move.
-    pub fn departure(&self, from: &Address) -> Option<PendingMove> {
+    pub fn pending_move(&self, from: &Address) -> Option<PendingMove> {
         Some(PendingMove {
             to: self.addresses.get(from)?.clone(),
             confirmed: self.is_confirmed,
         })
     }
 
-    /// Returns the trail for the next revision of a record that these moves change.
-    pub fn trail(&self, record: &Record) -> Option<MoveHistory> {
+    /// Returns the history of moves for the next revision of a record that these moves change.
+    pub fn move_history(&self, record: &Record) -> Option<MoveHistory> {
         if self.is_confirmed {
             return None;
         }
-        let mut trail = record.trail().cloned().unwrap_or_default();
-        trail
+        let mut move_history = record.move_history().cloned().unwrap_or_default();
+        move_history
             .since
             .entry(record.addr.clone())
             .or_insert(record.revision);
-        trail.until = record.revision + 1;
-        Some(trail)
+        move_history.until = record.revision + 1;
+        Some(move_history)
     }
 
-    /// Like [`MoveBatch::trail`], for the moves that an apply makes. Its plan still fits the
+    /// Like [`MoveBatch::move_history`], for the moves that an apply makes. Its plan still fits the
     /// records afterwards, so it can be applied again after a failure, or in further parts.
-    pub fn trail_of_apply(&self, record: &Record) -> MoveHistory {
-        let mut trail = record.trail().cloned().unwrap_or_default();
-        let first = *trail.since.get(&record.addr).unwrap_or(&record.revision);
+    pub fn move_history_of_apply(&self, record: &Record) -> MoveHistory {
+        let mut move_history = record.move_history().cloned().unwrap_or_default();
+        let first = *move_history
+            .since
+            .get(&record.addr)
+            .unwrap_or(&record.revision);
         if self.is_confirmed && self.addresses.contains_key(&record.addr) {
-            trail.since.clear();
-            trail.applied_from = Some(record.addr.clone());
+            move_history.since.clear();
+            move_history.applied_from = Some(record.addr.clone());
         }
 
-        trail
+        move_history
             .since
             .insert(self.new_name(&record.addr).clone(), first);
-        trail.until = record.revision + 1;
-        trail
+        move_history.until = record.revision + 1;
+        move_history
     }
 
     /// Returns true if a record stays where it is and depends on one that moves.
@@ -163,7 +166,7 @@ impl MoveBatch {
         }
         if let Some(to) = self.addresses.get(&record.addr) {
             (next.addr, next.name) = (to.clone(), to.name().into());
-            next.extras.departure = None;
+            next.extras.pending_move = None;
             let former = &mut next.extras.moved_from;
             match former.iter().position(|address| address == to) {
                 _ if self.is_confirmed || record.mode == Mode::Data => former.clear(),
@@ -234,27 +237,29 @@ impl MoveBatch {
 }
 
 impl Record {
-    /// Returns its trail, if the move of a plan was the last thing to change it.
-    pub fn trail(&self) -> Option<&MoveHistory> {
-        let trail = self.extras.trail.as_deref();
-        trail.filter(|trail| trail.until == self.revision)
+    /// Returns its history of moves, if the move of a plan was the last thing to change it.
+    pub fn move_history(&self) -> Option<&MoveHistory> {
+        let move_history = self.extras.move_history.as_deref();
+        move_history.filter(|move_history| move_history.until == self.revision)
     }
 
     /// Returns its old address, if an apply has moved it and has not changed it otherwise.
     pub fn moved_by_apply_from(&self) -> Option<&Address> {
-        self.trail()?.applied_from.as_ref()
+        self.move_history()?.applied_from.as_ref()
     }
 
     /// Returns true if it has this revision, or had it here before plans moved it or what it uses.
     pub fn fits(&self, expected: &Revision) -> bool {
-        self.at().fit(expected) == RevisionMatch::Same || self.was_at(&self.addr, expected)
+        self.at().compare_to(expected) == RevisionMatch::Same || self.was_at(&self.addr, expected)
     }
 
     /// Returns true if it had this address and revision, and only moves of plans changed it since.
     pub fn was_at(&self, address: &Address, expected: &Revision) -> bool {
-        let since = self.trail().and_then(|trail| trail.since.get(address));
+        let since = self
+            .move_history()
+            .and_then(|move_history| move_history.since.get(address));
         since.is_some_and(|since| (*since..self.revision).contains(&expected.count))
-            && self.at().fit(expected) != RevisionMatch::Recreated
+            && self.at().compare_to(expected) != RevisionMatch::Recreated
     }
 
     /// Returns its address, followed by those that plans have moved it from since the last apply.

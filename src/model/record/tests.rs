@@ -143,7 +143,7 @@ fn what_a_plan_expects_is_compared_with_count_and_generation() {
         (at(1, Some("a")), Revision::none(), RevisionMatch::Changed),
         (Revision::none(), Revision::none(), RevisionMatch::Same),
     ] {
-        assert_eq!(found.fit(&expected), fit, "{found:?} {expected:?}");
+        assert_eq!(found.compare_to(&expected), fit, "{found:?} {expected:?}");
     }
 }
 

@@ -286,7 +286,8 @@ fn is_same(stored: &Record, new: &Record) -> bool {
 fn records_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
     let ahead = to.records.values().filter(|stored| {
         from.records.get(&stored.addr).is_none_or(|new| {
-            new.revision < stored.revision || new.at().fit(&stored.at()) == RevisionMatch::Recreated
+            new.revision < stored.revision
+                || new.at().compare_to(&stored.at()) == RevisionMatch::Recreated
         })
     });
     ahead.map(|stored| &stored.addr).collect()

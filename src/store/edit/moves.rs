@@ -152,7 +152,7 @@ impl Edit {
         let mut marked = Vec::with_capacity(moves.len());
         for (from, _) in moves {
             let mut leaving = from.value.clone();
-            leaving.extras.departure = renames.departure(&from.addr).map(Box::new);
+            leaving.extras.pending_move = renames.pending_move(&from.addr).map(Box::new);
             marked.push(state.put_record(&leaving, Some(&from.version)).await?);
         }
 
@@ -168,7 +168,7 @@ impl Edit {
                 return Err(error);
             }
             self.note(to, Action::MoveTo, 0, moved.revision);
-            if self.left.contains(to) && from.extras.departure.is_none() {
+            if self.left.contains(to) && from.extras.pending_move.is_none() {
                 // An object may have been created there of which the lock is the only trace.
                 self.done.remove(to);
             }
@@ -197,7 +197,7 @@ impl Edit {
             // A record with the transaction of an apply would pass for a finished change.
             next.txn.clone_from(&record.txn);
             next.refreshed_at = record.refreshed_at;
-            next.extras.trail = Some(Box::new(renames.trail_of_apply(record)));
+            next.extras.move_history = Some(Box::new(renames.move_history_of_apply(record)));
             if next.addr != record.addr && record.mode == Mode::Managed {
                 let commit = self.locker.holder().commit.as_ref();
                 next.extras.commit = commit.map(|it| it.hash.as_str().into());
@@ -207,7 +207,10 @@ impl Edit {
 
         // The lock of a stopped apply makes saved plans stale, and this edit removes that lock.
         let is_known = !self.left.contains(&record.addr);
-        next.extras.trail = renames.trail(record).filter(|_| is_known).map(Box::new);
+        next.extras.move_history = renames
+            .move_history(record)
+            .filter(|_| is_known)
+            .map(Box::new);
         next
     }
 }

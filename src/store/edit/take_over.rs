@@ -23,7 +23,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 #[derive(Clone, Copy)]
 pub struct TakenOver<'a> {
     /// The version of the file.
-    pub stamp: &'a TfstateVersion,
+    pub version: &'a TfstateVersion,
     /// Its resources and data sources.
     pub records: &'a BTreeMap<Address, Record>,
     /// Its outputs.
@@ -195,7 +195,7 @@ impl Edit {
 
         state
             .change_sync(|sync| {
-                sync.tfstate = Some(file.stamp.clone());
+                sync.tfstate = Some(file.version.clone());
                 sync.imported_by = Some(self.txn.clone());
                 sync.newer_after = Some(self.txn.clone());
                 sync.may_lack_file = file.is_from_elsewhere;

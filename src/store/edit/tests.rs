@@ -305,7 +305,7 @@ async fn a_take_over_writes_nothing_if_two_addresses_would_share_a_file() {
         let before = memory.contents();
 
         let file = crate::TakenOver {
-            stamp: &Default::default(),
+            version: &Default::default(),
             records: &["Web", "web"].map(|it| (address(it), record(it))).into(),
             outputs: &Default::default(),
             dialect: None,

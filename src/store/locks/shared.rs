@@ -147,11 +147,12 @@ impl Locker {
         let mut jobs = self.state.shared_lock().await?.unwrap_or_default().jobs;
         let all = jobs.len();
         jobs.retain(|_, job| {
-            let liveness = self
-                .processes
-                .liveness(&job.host, job.pid, job.pid_start.as_deref());
+            let process_status =
+                self.processes
+                    .process_status(&job.host, job.pid, job.pid_start.as_deref());
             job.entered_at.is_none()
-                || lease_status(job.entered_at, liveness, self.clock.now()) == LeaseStatus::Stale
+                || lease_status(job.entered_at, process_status, self.clock.now())
+                    == LeaseStatus::Stale
         });
 
         // A long apply renews the locks of its nodes, and not its entry.

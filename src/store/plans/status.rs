@@ -168,10 +168,10 @@ impl Locker {
     }
 
     fn is_dead(&self, claim: &Claim) -> bool {
-        let liveness = self
-            .processes
-            .liveness(&claim.host, claim.pid, claim.pid_start.as_deref());
-        lease_status(Some(claim.renewed_at), liveness, self.clock.now()) == LeaseStatus::Stale
+        let process_status =
+            self.processes
+                .process_status(&claim.host, claim.pid, claim.pid_start.as_deref());
+        lease_status(Some(claim.renewed_at), process_status, self.clock.now()) == LeaseStatus::Stale
     }
 
     async fn why_all_is_stale(
@@ -316,7 +316,7 @@ fn may_be_moved(records: &Records, expected: &ExpectedRevisions<'_>) -> bool {
     expected
         .iter()
         .any(|(addr, revision)| match records.get(*addr) {
-            Some(record) => record.trail().is_some() && !record.fits(revision),
+            Some(record) => record.move_history().is_some() && !record.fits(revision),
             None => revision.count > 0,
         })
 }

@@ -16,16 +16,19 @@ fn a_process_is_alive_until_it_ends() {
     let pid = child.id();
     let start = processes.start_of(pid);
     assert_eq!(
-        processes.liveness(&host, pid, start.as_deref()),
+        processes.process_status(&host, pid, start.as_deref()),
         ProcessStatus::Alive
     );
     let by_name = HostId::new(host.name());
     assert_eq!(
-        processes.liveness(&by_name, pid, start.as_deref()),
+        processes.process_status(&by_name, pid, start.as_deref()),
         ProcessStatus::Alive
     );
     // Without its start the number may be that of another process.
-    assert_eq!(processes.liveness(&host, pid, None), ProcessStatus::Unknown);
+    assert_eq!(
+        processes.process_status(&host, pid, None),
+        ProcessStatus::Unknown
+    );
     child.kill().unwrap();
     // It has ended, but nobody has waited for it yet.
     let ended = std::time::Instant::now();
@@ -33,11 +36,14 @@ fn a_process_is_alive_until_it_ends() {
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
     assert_eq!(
-        processes.liveness(&host, pid, start.as_deref()),
+        processes.process_status(&host, pid, start.as_deref()),
         ProcessStatus::Gone
     );
     child.wait().unwrap();
-    assert_eq!(processes.liveness(&host, pid, None), ProcessStatus::Gone);
+    assert_eq!(
+        processes.process_status(&host, pid, None),
+        ProcessStatus::Gone
+    );
 }
 
 #[test]
@@ -46,7 +52,7 @@ fn a_reused_number_is_another_process() {
     let (host, own) = (processes.host(), std::process::id());
     let another = format!("1{}", processes.start_of(own).unwrap());
     assert_eq!(
-        processes.liveness(&host, own, Some(&another)),
+        processes.process_status(&host, own, Some(&another)),
         ProcessStatus::Gone
     );
 }
@@ -58,13 +64,13 @@ fn nobody_knows_the_processes_of_another_machine() {
     let other = HostId::known(processes.host().name(), "another boot", "");
     for host in [HostId::new("elsewhere"), HostId::new(""), other] {
         assert_eq!(
-            processes.liveness(&host, own, None),
+            processes.process_status(&host, own, None),
             ProcessStatus::Unknown,
             "{host}"
         );
     }
     assert_eq!(
-        processes.liveness(&processes.host(), 0, None),
+        processes.process_status(&processes.host(), 0, None),
         ProcessStatus::Unknown
     );
 }

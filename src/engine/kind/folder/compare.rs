@@ -106,9 +106,9 @@ pub(super) fn compare(
         .map_err(|problem| format!("{place} {problem}"))?;
     if decrypted.is_some() {
         file.is_encrypted = true;
-        file.stamp.sha256 = sha256_hex(text.as_bytes());
+        file.version.sha256 = sha256_hex(text.as_bytes());
     }
-    file.stamp.is_from_server = place.server.is_some();
+    file.version.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
     Ok(TfstateStatus::New(file.into()))
 }
@@ -168,7 +168,7 @@ pub(super) fn read_named(
         .transpose()?
         .flatten();
     match bytes.filter(|it| !it.is_empty()) {
-        Some(bytes) => file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes()),
+        Some(bytes) => file.version.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes()),
         None => file.is_from_elsewhere = true,
     }
     Ok(Some(file))

@@ -125,7 +125,7 @@ impl Folder<'_> {
             .release
             .strip_prefix("1.")
             .and_then(|it| it.split('.').next()?.parse().ok());
-        file.stamp.release =
+        file.version.release =
             minor.filter(|it| pravo_terraform::Rules::differ_in(file.dialect, *it));
     }
 
@@ -153,10 +153,10 @@ impl Folder<'_> {
         if let Some(tfstate) = tfstate.filter(|_| !sync.has_changes || sync.exported.is_some()) {
             let status = compare(self, tfstate, &sync)?;
             if let TfstateStatus::New(file) = &status
-                && sync.is_superseded_by(&file.stamp)
+                && sync.is_superseded_by(&file.version)
             {
                 dialect = file.dialect.or(dialect);
-                release = file.stamp.release;
+                release = file.version.release;
             }
             let place = tfstate.to_string();
             EarlyComparison {
@@ -175,27 +175,27 @@ impl Folder<'_> {
     pub(super) fn recorded_dialect(&self, sync: &TfstateSync) -> Option<Dialect> {
         match sync.dialect {
             None if sync.has_changes => Some(Dialect::OpenTofu),
-            None => self.dialect_of_stamp(sync),
+            None => self.dialect_of_tfstate(sync),
             recorded => recorded,
         }
     }
 
     /// Returns the tool that wrote the state file which was taken over, if its providers show that.
-    fn dialect_of_stamp(&self, sync: &TfstateSync) -> Option<Dialect> {
-        let stamp = sync.tfstate.as_ref()?;
-        self.locked().dialect_of(stamp.sources.values())
+    fn dialect_of_tfstate(&self, sync: &TfstateSync) -> Option<Dialect> {
+        let version = sync.tfstate.as_ref()?;
+        self.locked().dialect_of(version.sources.values())
     }
 
     /// Lets an exported file name Terraform's registry for each provider that a folder of
     /// OpenTofu's takes from there. OpenTofu would otherwise look for it in its own.
-    pub(crate) fn add_written_hosts(&self, stamp: &mut TfstateVersion) {
+    pub(crate) fn add_written_hosts(&self, version: &mut TfstateVersion) {
         let locked = self.locked();
         for source in locked
             .sources
             .iter()
             .filter(|it| locked.is_named_in_text(it))
         {
-            stamp
+            version
                 .sources
                 .entry(full_source(source))
                 .or_insert_with(|| source.clone());
@@ -243,7 +243,7 @@ pub(crate) fn dialect_for_export(context: &Context, sync: &TfstateSync) -> Diale
     let folder = Folder::of(context);
     let of_terraform = || {
         folder
-            .dialect_of_stamp(sync)
+            .dialect_of_tfstate(sync)
             .filter(|it| *it == Dialect::Terraform)
     };
     folder

@@ -68,9 +68,10 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
     let mut installer = Installer::new(options(&context.storage, arguments), &listener)?;
     let (configuration, of_tests) = if arguments.keeps_modules {
-        let installed = FolderInstallation::new(context);
-        let of_tests =
-            test_requirements(context, arguments, &mut |it| installed.module_directory(it));
+        let installation = FolderInstallation::new(context);
+        let of_tests = test_requirements(context, arguments, &mut |it| {
+            installation.module_directory(it)
+        });
         (with_installed_modules(context)?, of_tests)
     } else {
         with_new_modules(context, arguments, &installer)?
@@ -182,10 +183,10 @@ fn installing(
 
 /// Reads a folder with the modules that are installed already.
 pub(super) fn with_installed_modules(context: &Context) -> Result<Configuration, Error> {
-    let installed = FolderInstallation::new(context);
+    let installation = FolderInstallation::new(context);
     Folder::of(context)
         .read_root()?
-        .with_modules(&mut |it| installed.module_directory(it))
+        .with_modules(&mut |it| installation.module_directory(it))
         .map_err(Error::Specification)
 }
 

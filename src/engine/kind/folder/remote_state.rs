@@ -109,9 +109,9 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     let file = text
         .as_ref()
         .and_then(|it| serde_json::from_str::<File>(it).ok());
-    let stamp = text.as_deref().map(version_of);
+    let version = text.as_deref().map(version_of);
 
-    let manager = match manager_of(context, place, stamp.as_ref()) {
+    let manager = match manager_of(context, place, version.as_ref()) {
         // The other root may have published a new file since this file was read.
         Err(_) if foreign_file(context, place)? != bytes => return read(context, place),
         other => other?,

@@ -29,10 +29,10 @@ pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>
 }
 
 fn constant_blocks(context: &Context) -> Result<RemoteBlocks, Error> {
-    let installed = FolderInstallation::new(context);
+    let installation = FolderInstallation::new(context);
     Folder::of(context)
         .read_root()?
-        .remote_blocks(&mut |it| installed.module_directory(it))
+        .remote_blocks(&mut |it| installation.module_directory(it))
         .map_err(Error::Specification)
 }
 

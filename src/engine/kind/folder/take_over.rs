@@ -104,7 +104,7 @@ impl Folder<'_> {
         }
 
         if let Some(file) = &mut file {
-            tracing::debug!(file = %name_of(backend), serial = file.stamp.serial, "importing Terraform's state");
+            tracing::debug!(file = %name_of(backend), serial = file.version.serial, "importing Terraform's state");
             if declared.is_some() {
                 self.warn_of_later_gzip(file);
             }
@@ -167,7 +167,7 @@ impl Folder<'_> {
         let locker = self.claim(backend, state)?;
         if let Some(file) = file {
             let is_due = |sync: &TfstateSync| {
-                !sync.knows(&file.stamp.sha256) && sync.is_superseded_by(&file.stamp)
+                !sync.knows(&file.version.sha256) && sync.is_superseded_by(&file.version)
             };
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
                 let outcome =
@@ -274,7 +274,7 @@ impl Folder<'_> {
         }
 
         // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
-        if sync.is_superseded_by(&file.stamp)
+        if sync.is_superseded_by(&file.version)
             && !(state.is_sealed() && self.storage.has_records(state)?)
         {
             if access != StateAccess::Show {
@@ -503,7 +503,7 @@ impl Folder<'_> {
             }
         };
         self.require_seal(backend, &state, file.is_encrypted)?;
-        if prefer.is_none() && !sync.is_superseded_by(&file.stamp) {
+        if prefer.is_none() && !sync.is_superseded_by(&file.version) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",
                 &file,
@@ -529,7 +529,7 @@ impl Folder<'_> {
         let locker = self.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
             self.wait(locker.state().change_sync(|sync| {
-                sync.prefer_records_to(&file.stamp);
+                sync.prefer_records_to(&file.version);
                 sync.may_lack_file = file.is_from_elsewhere;
                 sync.dialect = self.recorded_dialect(sync).or(file.dialect);
                 true
@@ -564,8 +564,8 @@ impl Folder<'_> {
 /// Returns the empty state that a missing file stands for.
 fn empty_file(state: &State, sync: &TfstateSync) -> TfstateContents {
     let mut file = TfstateContents::default();
-    file.stamp = last_version(state);
-    file.stamp.sha256 = sha256_hex(&[]);
+    file.version = last_version(state);
+    file.version.sha256 = sha256_hex(&[]);
     file.dialect = sync.dialect;
     file.is_from_elsewhere = true;
     file
@@ -575,12 +575,12 @@ fn empty_file(state: &State, sync: &TfstateSync) -> TfstateContents {
 /// Without any, it has the lineage of the state and the serial number 0.
 pub(crate) fn last_version(state: &State) -> TfstateVersion {
     let imported = sync_of(state).and_then(|it| it.tfstate.clone());
-    let mut stamp = imported.unwrap_or_else(|| TfstateVersion {
+    let mut version = imported.unwrap_or_else(|| TfstateVersion {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         ..TfstateVersion::default()
     });
-    stamp.serial = sync_of(state).map_or(0, TfstateSync::last_serial);
-    stamp
+    version.serial = sync_of(state).map_or(0, TfstateSync::last_serial);
+    version
 }
 
 fn belongs_elsewhere(

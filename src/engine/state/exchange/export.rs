@@ -121,17 +121,17 @@ impl ExportContents {
     pub(super) fn read(
         context: &Context,
         state: &State,
-        mut stamp: TfstateVersion,
+        mut version: TfstateVersion,
     ) -> Result<Self, Error> {
         if let Some(folder) = context.folder() {
-            folder.add_written_hosts(&mut stamp);
+            folder.add_written_hosts(&mut version);
         }
         let tfstate_extras = TfstateExtras {
             is_terraform: sync_of(state).is_some(),
             dialect: sync_of(state)
                 .map(|it| dialect_for_export(context, it))
                 .unwrap_or_default(),
-            stamp,
+            version,
         };
 
         let records = context.wait(state.records())?;
@@ -150,7 +150,7 @@ impl ExportContents {
 
     /// Returns the text of the state file, with another serial number.
     pub(super) fn text_at(&mut self, context: &Context, serial: u64) -> Result<String, Error> {
-        self.tfstate_extras.stamp.serial = serial;
+        self.tfstate_extras.version.serial = serial;
         self.text(context)
     }
 
@@ -226,7 +226,7 @@ fn next_stamp(context: &Context, state: &State) -> Result<TfstateVersion, Error>
         });
     };
 
-    let pulled = transfer::stamp(context, state)?;
+    let pulled = transfer::pulled_version(context, state)?;
     let mut serial = before.clone().note_export(&pulled);
     let noted = context.storage.writer(state.clone()).and_then(|locker| {
         context.wait(locker.state().change_sync(|sync| {

@@ -24,7 +24,7 @@
 mod by_default;
 
 use super::export::ExportContents;
-use super::transfer::stamp;
+use super::transfer::pulled_version;
 use crate::applied::Applied;
 use crate::backend::lock_share::{TfstateLockShare, takes_turns};
 use crate::cancel::CancelToken;
@@ -229,8 +229,9 @@ impl Publisher<'_> {
                 .is_some_and(|it| it.has_replaced_import);
             !sync.is_ahead() && (is_only_version || self.is_in_each_checkout())
         };
-        let pulled =
-            || ExportContents::read(context, &state, stamp(context, &state)?)?.text(context);
+        let pulled = || {
+            ExportContents::read(context, &state, pulled_version(context, &state)?)?.text(context)
+        };
         if !sync_of(&state).is_some_and(is_confirmed) || file.text() != Some(pulled()?) {
             return Ok(true);
         }
@@ -380,7 +381,7 @@ impl Publisher<'_> {
             }))
         };
 
-        let pulled = stamp(context, state)?;
+        let pulled = pulled_version(context, state)?;
         let mut serial = 0;
         let begin = |sync: &mut TfstateSync| {
             let is_first = awaited.is_none_or(|it| it.highest_serial == sync.highest_serial);

@@ -29,8 +29,8 @@ impl State {
         if !self.exists() {
             return Ok(None);
         }
-        let stamp = stamp(&self.context, &self.state)?;
-        ExportContents::read(&self.context, &self.state, stamp)?
+        let version = pulled_version(&self.context, &self.state)?;
+        ExportContents::read(&self.context, &self.state, version)?
             .text(&self.context)
             .map(Some)
     }
@@ -84,9 +84,9 @@ impl StateEditor {
 
         context.edit(StateEdit::Push, |target| {
             // The state takes the same way as the file, so that only real differences are left.
-            let stamp = stamp(context, &target.state)?;
+            let version = pulled_version(context, &target.state)?;
             let mut present =
-                parse(&ExportContents::read(context, &target.state, stamp)?.text(context)?)?;
+                parse(&ExportContents::read(context, &target.state, version)?.text(context)?)?;
             present.add_edges(&edges);
             push(context, target, &file, present, force)
         })
@@ -142,7 +142,7 @@ fn push(
 
     let is_empty = stored.is_empty() && present.outputs.0.is_empty();
     if !force && !is_empty {
-        refuse_unless_newer(&file.stamp, &present.stamp)?;
+        refuse_unless_newer(&file.version, &present.version)?;
     }
 
     let outputs = OutputEdits {
@@ -163,14 +163,14 @@ fn parse(text: &str) -> Result<TfstateContents, Error> {
 }
 
 /// Returns the lineage and the serial that a pull has now.
-pub(super) fn stamp(
+pub(super) fn pulled_version(
     context: &Context,
     state: &pravo_store::State,
 ) -> Result<TfstateVersion, Error> {
-    let mut stamp = last_version(state);
+    let mut version = last_version(state);
 
     if !sync_of(state).is_none_or(TfstateSync::is_ahead) {
-        return Ok(stamp);
+        return Ok(version);
     }
 
     let start = sync_of(state)
@@ -186,8 +186,8 @@ pub(super) fn stamp(
     );
 
     let ended = begun.iter().filter(|id| !running.contains(id.as_str()));
-    stamp.serial = stamp.serial.saturating_add(ended.count() as u64);
-    Ok(stamp)
+    version.serial = version.serial.saturating_add(ended.count() as u64);
+    Ok(version)
 }
 
 fn refuse_unless_newer(file: &TfstateVersion, state: &TfstateVersion) -> Result<(), Error> {

@@ -64,7 +64,7 @@ fn next_round(records: &Records, expected: &ExpectedRevisions<'_>) -> Option<Mov
 
 /// Returns the address at which the plan expects a record, or its home if it is only in the way.
 fn destination<'r>(record: &'r Record, expected: &ExpectedRevisions<'_>) -> Option<&'r Address> {
-    let trail = record.trail()?;
+    let move_history = record.move_history()?;
     let here = expected.get(&record.addr);
     if here.is_some_and(|revision| record.fits(revision)) {
         return None;
@@ -75,5 +75,5 @@ fn destination<'r>(record: &'r Record, expected: &ExpectedRevisions<'_>) -> Opti
         revision.is_some_and(|revision| record.was_at(address, revision))
     };
     let home = here.and(record.extras.moved_from.first());
-    trail.addresses().find(is_expected).or(home)
+    move_history.addresses().find(is_expected).or(home)
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 pub fn unfinished(records: &Records) -> impl Iterator<Item = (&Record, &PendingMove)> {
     records
         .values()
-        .filter_map(|stored| Some((&stored.value, stored.extras.departure.as_deref()?)))
+        .filter_map(|stored| Some((&stored.value, stored.extras.pending_move.as_deref()?)))
 }
 
 /// Changes records in memory as [`Locker::finish_moves`] changes them in the state.
@@ -102,7 +102,7 @@ impl Edit {
 
         for stored in state.some_records(&locked).await?.values() {
             let mut staying = stored.value.clone();
-            if staying.extras.departure.take().is_some() {
+            if staying.extras.pending_move.take().is_some() {
                 state.put_record(&staying, Some(&stored.version)).await?;
             }
         }

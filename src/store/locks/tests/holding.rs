@@ -364,7 +364,7 @@ async fn the_lock_of_a_process_that_lives_here_is_held_whatever_the_clock_says()
     scene.clock.pass(minutes(600));
     let two = scene.command(2, "u");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
-    assert_eq!(two.liveness(&held.lock.holder), ProcessStatus::Alive);
+    assert_eq!(two.process_status(&held.lock.holder), ProcessStatus::Alive);
     scene.machine.kill(1);
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_ok());
 }
