@@ -214,7 +214,8 @@ fn label(inputs: &mut CueInputs, written: &str) -> Option<Label> {
     let text = written.trim();
     let text = text.strip_suffix(['?', '!']).unwrap_or(text).trim();
 
-    if is_identifier(text) {
+    let is_reserved = text == "null" || text.starts_with("__");
+    if is_identifier(text) && !is_reserved {
         return Some(Label::Fixed(if text.starts_with(['#', '_']) {
             FieldName::Special(inputs.ev.names.intern(text))
         } else {
