@@ -165,6 +165,7 @@ impl ResourceClient<'_> {
         let mut warnings = self.validate(Mode::Managed, desired_config.config).await?;
         let answer = self.plan(from, desired_config).await?;
         warnings.extend(answer.warnings.iter().cloned());
+
         let block = &self.typed.schema.block;
         let kept = forcing_paths(block, &from.data, &answer.planned, &answer.requires_replace);
         let forcing = kept.map_err(|path| {
@@ -174,6 +175,8 @@ impl ResourceClient<'_> {
             ))
         })?;
         let action = decide(&from.data, &answer.planned, &forcing, desired_config.anew);
+
+        // A replacement starts from no object, so its computed values have to be planned again.
         let answer = if action == Action::Replace {
             let again = Object {
                 private: answer.private,
@@ -183,6 +186,7 @@ impl ResourceClient<'_> {
         } else {
             answer
         };
+
         let replaces = tainted && action == Action::Create && !prior.data.is_null();
         Ok(ProviderPlan {
             action: if replaces { Action::Replace } else { action },
@@ -207,6 +211,7 @@ impl ResourceClient<'_> {
             desired_config.config,
             desired_config.ignored,
         );
+
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
             meta: self.meta.map(str::to_owned),
@@ -216,8 +221,11 @@ impl ResourceClient<'_> {
             private: prior.private.clone(),
             identity: prior.identity.clone(),
         };
+
         let mut answer = self.plugin.call(request).await?;
         answer.planned = self.canonical(answer.planned);
+
+        // The legacy SDK may plan a change of an ignored attribute, although it got the old value.
         if answer.legacy && !prior.data.is_null() && !desired_config.ignored.is_empty() {
             answer.planned = desired_config.rule.put_back(
                 block,
@@ -226,16 +234,20 @@ impl ResourceClient<'_> {
                 desired_config.ignored,
             );
         }
+
         let violations = check_plan(self.typed.contract(), &prior.data, &config, &answer.planned);
         if violations.is_empty() {
             return Ok(answer);
         }
+
+        // Nearly every provider on the legacy SDK breaks these rules, and Terraform lets it pass.
         if answer.legacy {
             for violation in violations {
                 tracing::debug!(type_name = self.type_name, %violation, "an old plugin plans freely");
             }
             return Ok(answer);
         }
+
         let lines: Vec<String> = violations.iter().map(|v| format!("- {v}")).collect();
         let mut wrong = Diagnostic::error(format!(
             "the provider {} produced an invalid plan; this is a bug in the provider",
@@ -258,6 +270,7 @@ impl ResourceClient<'_> {
         if !self.plugin.plans_destroy() {
             return Ok(provider_plan);
         }
+
         let request = PlanRequest {
             type_name: self.type_name.to_owned(),
             meta: self.meta.map(str::to_owned),
@@ -267,6 +280,7 @@ impl ResourceClient<'_> {
             private: prior.private.clone(),
             identity: prior.identity.clone(),
         };
+
         let answer = self.plugin.call(request).await?;
         if !answer.planned.is_null() {
             return Err(PluginError::refused(format!(
@@ -275,6 +289,7 @@ impl ResourceClient<'_> {
                 self.named
             )));
         }
+
         provider_plan.private = answer.private;
         provider_plan.identity = answer.identity;
         provider_plan.warnings = answer.warnings;

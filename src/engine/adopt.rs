@@ -92,11 +92,14 @@ impl Project {
             &options.var_files,
         )
         .map_err(wrong)?;
+
         if !only_looks {
             check_complete(&folder, &inputs)?;
             warn_of_dropped_guards(context);
             refuse_outdated_file(context, options)?;
         }
+
+        // A translation that is only looked at needs no state, unless the user has named one.
         let mut recorded = match state_path(&context.root, &folder, options, workspace) {
             Err(_) if only_looks && options.state.is_none() => Recorded::default(),
             path => Recorded::read(context, &folder, path?)?,
@@ -106,6 +109,7 @@ impl Project {
             .as_deref()
             .map(|path| check::changes_in(context, path))
             .transpose()?;
+
         let mut draft = DraftDirectory::new(self, folder.package(), only_looks)?;
         let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
         let schemas = schema_reader(generated_directory(draft.project.root()));
@@ -119,6 +123,7 @@ impl Project {
             modules: &modules::load(&draft.project, folder, has_schemas)?,
             is_cautious: false,
         };
+
         let mut adoption = Adoption::default();
         let result = loop {
             let translation = translate(&job);
@@ -131,10 +136,13 @@ impl Project {
                     .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
             };
             match result {
+                // The first translation is the more readable one. If it does not evaluate, one more
+                // is tried.
                 Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
                 result => break result,
             }
         };
+
         if let Some(lack) = lacks(&job, has_schemas)
             && only_looks
         {
@@ -142,6 +150,7 @@ impl Project {
                 "the translation is not fully checked, because {lack}"
             ));
         }
+
         adoption.files = draft.files();
         match (result, &options.out) {
             (Ok(()), None) if only_looks => {}
@@ -369,6 +378,7 @@ fn install(
     } else {
         vec![sources]
     };
+
     let mut has_all = true;
     for sources in groups {
         draft.write("providers.cue", &folder.providers_file(&sources), false)?;

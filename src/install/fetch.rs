@@ -76,6 +76,7 @@ impl Installer<'_> {
                 Some(remote_archive),
             ),
         };
+
         let size = archive.file.metadata()?.len();
         if let Some(stated) = remote_archive
             .as_ref()
@@ -86,24 +87,29 @@ impl Installer<'_> {
                 "the archive has {size} bytes, but the registry says {stated}; report this to its operator"
             )));
         }
+
         let plugin_dir = self.plugin_dir()?;
         let shared = self.shared()?;
         let staging = plugin_dir.staging(shared.as_deref())?;
         let package = archive::unpack(&mut archive.file, staging.path(), &source.kind)?;
         let mine = [archive.sum, package.unpacked];
         let sums: BTreeSet<String> = mine.iter().cloned().chain([package.packed]).collect();
+
+        // The registry's checksum is signed, and the lock file's was reviewed. Both have to fit.
         if let Some(remote_archive) = &remote_archive
             && !remote_archive.wanted.is_empty()
             && remote_archive.wanted.is_disjoint(&sums)
         {
             return Err(InstallError::ChecksumMismatch(altered(remote_archive)));
         }
+
         if let Some(locked) = locked {
             self.check_locked(locked, &sums)?;
             let known = KnownChecksum::of(staging.path(), || Ok(mine[1].clone()))?;
             self.last_checksum.replace(Some(known));
             plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version)?;
         }
+
         if let Some(path) = archive.left {
             fs::remove_file(path)?;
         }
@@ -156,6 +162,7 @@ impl Installer<'_> {
                 &mut progress,
             )
         };
+
         let Some(wanted) = remote_archive
             .wanted
             .iter()
@@ -165,6 +172,8 @@ impl Installer<'_> {
             read(&mut file)?;
             return Ok(Archive::new(file, None)?);
         };
+
+        // A killed `init` may have left a part of the archive, or all of it.
         let (path, mut file) = plugin_dir.archive(wanted)?;
         let is_right = |file: &mut File| archive::checksum(file).map(|sum| sum == *wanted);
         let early = file.metadata()?.len() > 0;
@@ -176,6 +185,7 @@ impl Installer<'_> {
             file.set_len(0)?;
             read(&mut file)?;
         }
+
         let archive = Archive::new(file, Some(path.clone()))?;
         if archive.sum == *wanted {
             return Ok(archive);

@@ -104,6 +104,7 @@ pub(crate) fn discover(
             RequestError::new(&start, problem)
         });
     }
+
     let answer =
         http_client.json::<BTreeMap<String, serde_json::Value>>(&start, CredentialScope::Token);
     let (from, services) = answer.map_err(|fault| {
@@ -113,6 +114,7 @@ pub(crate) fn discover(
             fault
         }
     })?;
+
     let named = services.get(service).and_then(serde_json::Value::as_str);
     let named = named.ok_or_else(|| {
         RequestError::new(
@@ -123,6 +125,7 @@ pub(crate) fn discover(
             ),
         )
     })?;
+
     let base = address_in(&from, named)?;
     if is_safe(&base) {
         Ok(base)
@@ -187,6 +190,7 @@ impl<'a> Registry<'a> {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?.1,
         };
+
         for warning in answer.warnings.into_iter().flatten() {
             self.http_client
                 .emit(Event::Warning(&format!("{}: {warning}", source)));
@@ -212,13 +216,17 @@ impl<'a> Registry<'a> {
                 Err(fault) if fault.is_absent() => return Ok(None),
                 other => other?,
             };
+
         if !is_supported(release.protocols.as_deref()) {
             return Err(self.unsupported(source, &from, &release));
         }
+
         let sums_url = address_in(&from, &release.shasums_url)?;
         let (_, sums) = self.http_client.bytes(&sums_url, CredentialScope::None)?;
         self.authenticate(source, &from, &release, &sums)?;
         let sums = checksums(&String::from_utf8_lossy(&sums));
+
+        // Only the list is signed. The checksum in the registry's answer counts if the list has it.
         let wanted = format!("zh:{}", release.shasum.to_lowercase());
         if sums.get(&release.filename) != Some(&wanted) {
             let problem = format!(
@@ -228,6 +236,7 @@ impl<'a> Registry<'a> {
             );
             return Err(RequestError::new(&sums_url, problem));
         }
+
         let mut remote_archive = RemoteArchive {
             address: address_in(&from, &release.download_url)?,
             credential_scope: CredentialScope::None,
@@ -253,6 +262,7 @@ impl<'a> Registry<'a> {
         let keys = release.signing_keys.iter();
         let keys = keys.flat_map(|keys| keys.gpg_public_keys.iter().flatten());
         let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
+
         let sums_url = address_in(from, &release.shasums_url)?;
         let untrusted =
             |problem: &str| RequestError::new(&sums_url, format!("can't be trusted: {problem}"));
@@ -272,6 +282,7 @@ impl<'a> Registry<'a> {
             )));
             return Ok(());
         }
+
         let named = release.shasums_signature_url.as_deref().unwrap_or_default();
         if named.is_empty() {
             return Err(untrusted("the registry names a key but no signature"));
@@ -280,6 +291,7 @@ impl<'a> Registry<'a> {
             .http_client
             .bytes(&address_in(from, named)?, CredentialScope::None)?;
         signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))?;
+
         if signature::is_expired(&keys, &signature, sums) {
             let problem = "the key that signed it has expired";
             if self.signature_policy.expiration {
@@ -302,6 +314,7 @@ impl<'a> Registry<'a> {
                 .json::<Versions>(&url, self.credential_scope())
         });
         let entries = listed.ok().and_then(|(_, listed)| listed.versions);
+
         let newest = entries
             .iter()
             .flatten()
@@ -311,6 +324,7 @@ impl<'a> Registry<'a> {
             .filter_map(|entry| Version::parse(&entry.version))
             .filter(|version| Constraint::default().allows(version))
             .max();
+
         let advice = newest.map_or_else(String::new, |version| {
             format!(
                 "; the newest version that pravo can use is {version}, so ask for it with $version"
@@ -346,6 +360,7 @@ fn add_packages(
         return Err(format!("lists two different checksums for {platform}"));
     }
     remote_archive.size = own.package_size;
+
     for hashes in packages.into_values().filter_map(|package| package.hashes) {
         // Only for an archive that the checksum file names.
         if !hashes.is_disjoint(&remote_archive.known) {

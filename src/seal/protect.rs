@@ -54,12 +54,15 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
     let old = Keys::read(state, access).await?;
     refuse_unfit(state, access, old.as_ref(), work)?;
     refuse_running(locker, work).await?;
+
+    // A state from before the lists of policies gets its list while the old key still holds.
     if let Some(old) = old
         .as_ref()
         .filter(|old| work == Work::Rekey && !old.keyring.policy_list)
     {
         list_policies(state, access, old).await?;
     }
+
     let keyring = next_keyring(state, access, old.as_ref(), work)?;
     let keys = Keys::write(state, keyring, access, old.as_ref().map(|old| &old.version)).await?;
     write_head(state, Some(&keys)).await?;
@@ -86,6 +89,8 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
         .filter(|old| members.0.iter().all(|new| new.recipient != old.recipient))
         .cloned()
         .collect();
+
+    // The keyring goes on naming the work, so the next run of the command finishes it.
     if !outcome.left.is_empty() {
         return Ok(outcome);
     }
@@ -130,6 +135,7 @@ fn refuse_unfit(
         None => access.readers.find(&own.key).cloned(),
     };
     acting_as(state, member, Role::Admin)?;
+
     if access
         .readers
         .find(&own.key)
@@ -140,6 +146,7 @@ fn refuse_unfit(
              \"pravo id show\""
         )));
     }
+
     match (work, old.map(|old| old.keyring.phase)) {
         (Work::Init, Some(Phase::Sealed | Phase::Rekeying)) => Err(state.unfit(format!(
             "is sealed already; {} changes its readers",
@@ -173,6 +180,7 @@ fn next_keyring(
         Work::Rekey => Phase::Rekeying,
         Work::Off => Phase::Unsealing,
     };
+
     let (mut epochs, mut former, mut version) = (Vec::new(), Readers::default(), 1);
     if let Some(Keys {
         keyring,
@@ -181,6 +189,8 @@ fn next_keyring(
     }) = old
     {
         version += keyring.version;
+
+        // Unsealing needs no new key. Nor does a command that resumes its own work after a kill.
         if work == Work::Off || (keyring.phase, &keyring.members) == (phase, &access.readers) {
             return Ok(Keyring {
                 version,
@@ -197,6 +207,7 @@ fn next_keyring(
                 .cloned(),
         );
     }
+
     epochs.push(random_key());
     let keys = file::seal(&access.readers, epochs.as_flattened())
         .map_err(|error| state.unfit(format!("got no key: {error}")))?;
@@ -221,6 +232,7 @@ async fn list_policies(state: &State, access: &Access, keys: &Keys) -> Result<()
         json::parse::<PolicyList>(&keys.open(POLICY_LIST, &object.bytes).ok()?.clear).ok()
     });
     list.merge(&earlier.unwrap_or_default());
+
     let names = state.keys(POLICIES, ".json").await?;
     for (key, object) in names.iter().zip(state.objects().get_many(&names).await?) {
         let opened = object.map(|object| keys.open(key, &object.bytes));
@@ -228,6 +240,7 @@ async fn list_policies(state: &State, access: &Access, keys: &Keys) -> Result<()
         let version = opened.and_then(|opened| version_of(&opened.clear));
         list.raise(key, version.unwrap_or(0));
     }
+
     list.serial += 1;
     let (clear, serial) = (json::pretty(&list).into(), list.serial);
     let bytes = keys
@@ -289,6 +302,7 @@ impl Rewriter<'_> {
         for directory in DIRECTORIES {
             names.extend(self.locker.state().keys(directory, ".json").await?);
         }
+
         let mut results = stream::iter(&names)
             .map(|key| self.one(key))
             .buffered(AT_ONCE);
@@ -315,6 +329,7 @@ impl Rewriter<'_> {
         else {
             return Ok(false);
         };
+
         let opened = match (self.work, envelope::epoch(&object.bytes)) {
             (Work::Init, None) => Opened {
                 clear: without_signer(key, object.bytes),
@@ -328,12 +343,14 @@ impl Rewriter<'_> {
                 .seal(&self.access.identity, key, &opened)
                 .map_err(broken)?,
         };
+
         // Applies go on during a rekey, and write over the very bytes that they have read.
         let mut held = Vec::new();
         if self.work == Work::Rekey && key.starts_with(RECORDS) {
             let addr = Record::parse(&opened.clear).map_err(broken)?.addr;
             held.push(self.locker.acquire(&addr, &LockOptions::default()).await?);
         }
+
         let written = state.objects().put(key, bytes, Some(&object.version)).await;
         self.locker.release_all(held, ReleaseMode::Nothing).await?;
         match written? {

@@ -58,6 +58,8 @@ impl EvalState {
         &mut self,
         to_verify: &ResultsToVerify,
     ) -> Result<VerifyOutcome, RunError> {
+        // A part of the specification is much quicker to evaluate, and is enough to agree. An
+        // objection or a doubt may come from what was left out, so only the whole one can raise it.
         if let Some(focus) = self.focus(to_verify) {
             let opinion = self.opinion_on(to_verify, Some(&focus))?;
             if opinion.objections.is_empty() && !opinion.has_doubts {
@@ -95,6 +97,7 @@ impl EvalState {
         let Some(mut plain) = self.redact_errors(plain)? else {
             return Ok(VerifyOutcome::default());
         };
+
         let mut opinion = self.compare(plain.as_mut(), to_verify);
         for _ in 1..MAX_PASSES {
             if opinion.objections.is_empty() && !opinion.has_doubts || !plain.refine() {
@@ -102,6 +105,9 @@ impl EvalState {
             }
             opinion = self.compare(plain.as_mut(), to_verify);
         }
+
+        // Without this, `if server.ready {…}` would lose its nodes for as long as `ready` is
+        // unknown, and the plan would destroy them.
         if opinion.objections.is_empty()
             && !to_verify.absent.is_empty()
             && plain.assume_conditions()
@@ -111,6 +117,7 @@ impl EvalState {
             let mismatch = |node: &Address| (node.clone(), VerifyMismatch::MayBeDeclared);
             opinion.objections = declared.map(mismatch).collect();
         }
+
         if !opinion.in_open_containers.is_empty() {
             self.spec
                 .language()?
@@ -186,6 +193,7 @@ impl EvalState {
                 opinion.has_doubts |= plain.is_uncertain(address);
             }
         }
+
         let unchecked = self.reading_calls();
         for (index, claimed) in to_verify.hashes.iter().filter(|(at, _)| !unchecked[*at]) {
             let address = graph.graph.address(*index);
@@ -201,6 +209,7 @@ impl EvalState {
                 opinion.note(address, agrees, VerifyMismatch::Differs);
             }
         }
+
         for (at, output) in graph.outputs.iter().enumerate() {
             let claimed = to_verify
                 .outputs
@@ -215,6 +224,9 @@ impl EvalState {
                 opinion.note(&output.address, agrees, VerifyMismatch::Differs);
             }
         }
+
+        // A node that only the plain evaluation finds was missed, unless the plan has left its
+        // place open.
         for address in found.iter().filter(|node| graph.index(node).is_none()) {
             if graph.undecided.contains(address.as_str()) {
                 opinion.in_open_containers.push(address.clone());
@@ -226,6 +238,7 @@ impl EvalState {
         let is_new = |at: &Address| !declared.contains(at) && graph.undecided.contains(at.as_str());
         let outputs = plain.outputs().into_iter().filter(is_new);
         opinion.in_open_containers.extend(outputs);
+
         // Only the exact answers show what an open container holds.
         opinion.has_doubts |= to_verify.has_all_nodes && !graph.undecided.containers.is_empty();
         opinion

@@ -42,11 +42,12 @@ impl Run<'_> {
             } else {
                 self.destroy_deposed(&stored, old).await?
             };
+
             let mut record = stored.value.clone();
             record.extras.deposed.remove(0);
             // A replacement counts as one revision of the record, and one line of the log.
-            let own = !self.work.target.is_replaced();
-            if own {
+            let is_own_revision = !self.work.target.is_replaced();
+            if is_own_revision {
                 let writer = self.writer();
                 writer.stamp(
                     &mut record,
@@ -54,14 +55,16 @@ impl Run<'_> {
                     GenerationChange::Continues,
                 );
             }
+
             let done = if outcome == DeposedOutcome::Left {
                 LoggedAction::Forget
             } else {
                 LoggedAction::Delete
             };
-            let touched = own.then(|| self.touched(done, record.revision));
+            let touched = is_own_revision.then(|| self.touched(done, record.revision));
             let write = Write::Put(Box::new(record.clone()), Some(stored.version));
             let version = self.append(write, touched).await?;
+
             // The write released the permit, and more provider calls may follow.
             self.permit = self.context.permits.acquire().await.ok();
             self.work.target.record = version.map(|version| {
@@ -70,6 +73,7 @@ impl Run<'_> {
                     version,
                 })
             });
+
             self.report.cleared += usize::from(outcome != DeposedOutcome::Left);
             if outcome == DeposedOutcome::DestroyedWithDoubt && !self.work.target.change.removed {
                 self.check_survivor(self.address).await?;
@@ -86,30 +90,35 @@ impl Run<'_> {
     ) -> Result<DeposedOutcome, StepFailure> {
         let record = present.of_deposed(old);
         let instance = instance_of_deposed(self.context, present, old).await;
-        let within = self.reach(&record, instance).await?;
-        let asked = within.asked(&record);
-        let stored = asked.stored(&record).await;
+        let provider = self.provider_of(&record, instance).await?;
+        let client = provider.client(&record);
+        let stored = client.stored(&record).await;
         let stored = stored.map_err(|problem| self.provider_failed(problem))?;
+
         // An earlier run may have destroyed it without recording that.
-        let found = asked.refresh(&stored).await;
+        let found = client.refresh(&stored).await;
         let (found, _) = found.map_err(|problem| self.provider_failed(problem))?;
         if found.data.is_null() {
-            let id = shown_id(&within.typed, &stored.data).map(|id| format!(" {id:?}"));
+            let id = shown_id(&provider.typed, &stored.data).map(|id| format!(" {id:?}"));
             let text = format!(
                 "{}: the old object{} was not found through the provider {}, so it is forgotten; \
                  if that provider pointed elsewhere before, the object may still exist there",
                 self.name(),
                 id.unwrap_or_default(),
-                self.provider_name(&within.provider.key)
+                self.provider_name(&provider.instance.key)
             );
             let text = self.context.evaluator.mask(&text).await;
             self.report.warnings.push(Diagnostic::warning(text));
             return Ok(DeposedOutcome::Left);
         }
-        let typed = &within.typed;
+
+        let typed = &provider.typed;
         let new = typed
             .object(present)
             .map_err(|error| self.unrecordable(&error))?;
+
+        // A provider may derive the ID from the name. The "new" object of a replacement is then the
+        // old one, and destroying the old one would remove what was just created.
         let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
         let pair = same::DeposedPair {
             old: &stored.data,
@@ -125,20 +134,21 @@ impl Run<'_> {
             )));
             return Ok(DeposedOutcome::Left);
         }
+
         let outcome = if pair.may_be_one_object() {
             DeposedOutcome::DestroyedWithDoubt
         } else {
             DeposedOutcome::Destroyed
         };
-        self.end(&asked, found).await.map(|()| outcome)
+        self.delete_object(&client, found).await.map(|()| outcome)
     }
 
     /// Finds the provider of a recorded object.
-    async fn reach(
+    async fn provider_of(
         &mut self,
         record: &Record,
         instance: Result<ProviderNow, Option<RunError>>,
-    ) -> Result<Within, StepFailure> {
+    ) -> Result<RecordProvider, StepFailure> {
         let Some(typed) = self.context.graph.type_of(record).cloned() else {
             return Err(self.fail(format!("its provider has no {}", record.origin.type_name)));
         };
@@ -153,12 +163,12 @@ impl Run<'_> {
                 )));
             }
         };
-        Ok(Within {
+        Ok(RecordProvider {
             meta: self.provider_meta().map(str::to_owned),
             plugin: self.plugin(&provider, &record.origin.provider).await?,
             named: self.context.graph.named(&record.origin.provider).to_owned(),
             typed,
-            provider,
+            instance: provider,
         })
     }
 
@@ -186,29 +196,31 @@ impl Run<'_> {
             // The successor has not been created yet, so this destroy cannot have removed it.
             return Ok(());
         };
+
         self.permit = None;
         self.permit = self.context.permits.acquire().await.ok();
-        let within = self
-            .reach(&versioned, instance_of(self.context, &versioned).await)
+        let provider = self
+            .provider_of(&versioned, instance_of(self.context, &versioned).await)
             .await?;
-        let asked = within.asked(&versioned);
-        let stored = asked.stored(&versioned).await;
+        let client = provider.client(&versioned);
+        let stored = client.stored(&versioned).await;
         let stored = stored.map_err(|problem| self.provider_failed(problem))?;
-        let object = asked.refresh(&stored).await;
+        let object = client.refresh(&stored).await;
         let (object, _) = object.map_err(|problem| self.provider_failed(problem))?;
         if !object.data.is_null() {
             return Ok(());
         }
+
         let read = ReadBack {
             found: ReadResult::Gone,
             object: &Data::Null,
             private: &[],
-            provider_config: &within.provider.summary,
+            provider_config: &provider.instance.summary,
             identity: None,
             now: self.context.clock.now(),
             txn: &self.work.txn,
         };
-        let next = read_back(&versioned, &within.typed.schema, &read);
+        let next = read_back(&versioned, &provider.typed.schema, &read);
         let next = next.map_err(|error| self.unrecordable(&error))?;
         let touched = TouchedNode::new(
             successor.clone(),
@@ -218,6 +230,7 @@ impl Run<'_> {
         );
         let write = Write::Put(Box::new(next), Some(versioned.version));
         self.append(write, Some(touched)).await?;
+
         Err(self.fail(format!(
             "the object of {} was destroyed too, because both were the same object; run {} again \
              to create it",
@@ -226,23 +239,29 @@ impl Run<'_> {
         )))
     }
 
-    async fn end(&mut self, asked: &ResourceClient<'_>, object: Object) -> Result<(), StepFailure> {
-        let proposed = asked.propose_delete(&object).await;
+    async fn delete_object(
+        &mut self,
+        client: &ResourceClient<'_>,
+        object: Object,
+    ) -> Result<(), StepFailure> {
+        let proposed = client.propose_delete(&object).await;
         let provider_plan = proposed.map_err(|problem| self.provider_failed(problem))?;
         self.annotate(provider_plan.warnings);
         self.confirm_lock().await?;
+
         let request = ApplyRequest {
-            type_name: asked.type_name.to_owned(),
-            meta: asked.meta.map(str::to_owned),
+            type_name: client.type_name.to_owned(),
+            meta: client.meta.map(str::to_owned),
             prior: object.data,
             planned: Data::Null,
             config: Data::Null,
             private: provider_plan.private,
             identity: provider_plan.identity,
         };
-        let answer = self.call(asked, &request, Operation::Delete).await;
+        let answer = self.call(client, &request, Operation::Delete).await;
         let answer = answer.map_err(|problem| self.provider_failed(problem))?;
-        match self.check_result(asked, &Data::Null, answer).error {
+
+        match self.check_result(client, &Data::Null, answer).error {
             Some(error) => {
                 let syntax = self
                     .context
@@ -259,16 +278,16 @@ impl Run<'_> {
 }
 
 /// The provider and schema for calls about a recorded object.
-struct Within {
+struct RecordProvider {
     plugin: ProviderHandle,
     named: String,
     meta: Option<String>,
     typed: Arc<TypedSchema>,
-    provider: ProviderNow,
+    instance: ProviderNow,
 }
 
-impl Within {
-    fn asked<'a>(&'a self, record: &'a Record) -> ResourceClient<'a> {
+impl RecordProvider {
+    fn client<'a>(&'a self, record: &'a Record) -> ResourceClient<'a> {
         ResourceClient {
             plugin: &self.plugin,
             type_name: &record.origin.type_name,

@@ -31,6 +31,7 @@ pub(super) async fn import(
     let Some(key) = task.import.clone() else {
         return Ok(());
     };
+
     let id = key.to_string();
     let asked = work.client(context, plugin);
     if !task.provider.is_known() {
@@ -41,6 +42,7 @@ pub(super) async fn import(
             context.graph.spelling.provider(&task.provider.key)
         )));
     }
+
     let found = find(context, work, &asked, &key).await;
     let object = found.map_err(|plugin_error| error_of(context, work, plugin_error))?;
     let writer = Writer {
@@ -54,6 +56,7 @@ pub(super) async fn import(
         protects: false,
     };
     let node = &context.graph.nodes[index];
+
     // The record gets no hash, because no apply has confirmed this configuration.
     let made = writer.record(
         node,
@@ -69,10 +72,13 @@ pub(super) async fn import(
             context.graph.spell(&work.address)
         ))
     })?;
+
     record.applied_at = None;
     record.extras.is_imported = true;
     record.extras.is_planned_import = !task.is_by_hand;
     context.evaluator.note_secrets(&mut record).await;
+
+    // An import ID can contain a password, and a plan would show it.
     let mut secrets = Secrets::default();
     secrets.take(&work.typed.schema.block, &object.data);
     let shown = if secrets.mask(&id) == id && context.evaluator.mask(&id).await == id {
@@ -81,6 +87,7 @@ pub(super) async fn import(
         String::new()
     };
     record.extras.imported = Some(shown.clone());
+
     let kept = Arc::new(keep(context, work, record).await?);
     let generator = context
         .generator
@@ -96,6 +103,8 @@ pub(super) async fn import(
         }
         refreshed.written = Some(config);
     }
+
+    // The node is now planned against the imported object, with any generated configuration.
     if let PlanGoal::Declared(task) = &mut work.goal {
         task.causes = vec![Reason::Imported(shown)];
         task.config = refreshed
@@ -103,6 +112,7 @@ pub(super) async fn import(
             .clone()
             .unwrap_or(std::mem::take(&mut task.config));
     }
+
     refreshed.kept = Some(kept.clone());
     refreshed.imported = Some(object);
     work.record = Some(kept);
@@ -124,6 +134,7 @@ async fn keep(
             version: Version::new(""),
         });
     }
+
     let kept = work.transaction.send(Import(record)).await;
     kept.map_err(|_| RunError::failed("the transaction ended"))?
 }
@@ -142,6 +153,7 @@ async fn find(
         asked.import(key),
         |_| None,
     );
+
     let imported = imported.await;
     let id = &context.evaluator.mask(&key.to_string()).await;
     let (object, warnings) = imported.map_err(|plugin_error| in_context(plugin_error, id))?;

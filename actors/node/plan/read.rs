@@ -37,6 +37,7 @@ impl PriorObject {
         let Some(kept) = &work.record else {
             return Ok(Self::default());
         };
+
         let stored = match work.foreign_record(context) {
             Some((record, decl)) => {
                 asked
@@ -45,9 +46,11 @@ impl PriorObject {
             }
             None => asked.stored(kept).await?,
         };
+
         if work.goal.read_cause().is_some() {
             return Box::pin(Self::read(context, work, asked, kept, stored)).await;
         }
+
         // Nothing of a gone object, not even its private data, belongs to a new one.
         Ok(if kept.gone {
             Self::default()
@@ -71,20 +74,26 @@ impl PriorObject {
             asked.refresh(&stored),
             |_| id,
         );
+
         let (mut object, warnings) = call.await?;
         context.progress.warn(&work.address, warnings);
         if object.data.is_null() {
             object = Object::default();
         }
+
         let config = match &work.goal {
             PlanGoal::Declared(task) => Some(&task.config),
             PlanGoal::Read(_) | PlanGoal::Input(_) | PlanGoal::Delete { .. } => None,
         };
         let block = &work.typed.schema.block;
         let found = match ReadResult::classify(record, &stored.data, &object.data) {
+            // After an edit of the region, the provider looks elsewhere. A missing object is then
+            // no drift, and recording it as gone would lose track of the real one.
             found if found.is_news() && work.has_other_provider_config() => {
                 ReadResult::UnderOtherConfig
             }
+
+            // A change inside `ignore_changes` is nothing that an apply would repair.
             ReadResult::Differs
                 if differs_only_there(
                     block,
@@ -126,6 +135,7 @@ impl PriorObject {
             return Ok(());
         };
         let (object, mut found) = (&self.object, *found);
+
         if work.foreign_record(context).is_some() {
             // The record keeps its type until an apply. A read often adds to a converted object,
             // which is no drift.
@@ -139,6 +149,7 @@ impl PriorObject {
                 .extend(self.warning(work, &context.graph.spelling));
             return Ok(());
         }
+
         let mut provider_config = work.goal.provider().summary.clone();
         if stored.extras.provider_config.secrets.is_none()
             && work.goal.provider().key != stored.origin.provider_key
@@ -150,6 +161,8 @@ impl PriorObject {
             let is_no_op =
                 provider_plan.is_some_and(|provider_plan| provider_plan.action == Action::NoOp);
             if found == ReadResult::Same && matches!(work.goal, PlanGoal::Read(_)) {
+                // Nothing was planned under the new configuration, so the record must not claim to
+                // fit it.
                 provider_config = stored.extras.provider_config.clone();
             } else if found != ReadResult::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
@@ -163,11 +176,13 @@ impl PriorObject {
                 plan.action != Action::Replace && is_put_back(recorded, &object.data, &plan.planned)
             })
         {
+            // The difference looked harmless, but the provider plans to undo it. So it is drift.
             found = ReadResult::Differs;
         }
         if found == ReadResult::Same && self.is_news_to_references(context, work, recorded) {
             found = ReadResult::Alike;
         }
+
         refreshed.found = Some(found);
         refreshed.needs_change = found.is_drift() && !self.is_harmless(work, provider_plan);
         let read = ReadBack {
@@ -196,6 +211,7 @@ impl PriorObject {
             // The object fits these files too, so the next plan need not ask again.
             next.extras.files = work.files_seen(context, task);
         }
+
         context.evaluator.note_read_secrets(&mut next, stored).await;
         let done = if found.is_drift() {
             Done::Drift

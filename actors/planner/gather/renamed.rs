@@ -24,6 +24,7 @@ pub(super) fn note(
     if !entries.changes.iter().any(Change::destroys_object) {
         return Vec::new();
     }
+
     let changes = entries.indexed().zip(&entries.planned_states);
     let changes = changes.map(|((index, change), planned_states)| ObjectChange {
         address: &change.address,
@@ -31,9 +32,13 @@ pub(super) fn note(
         new: index.and_then(|index| new(&graph.nodes[index], planned_states, change)),
     });
     let mut successors = successors(changes.enumerate());
+
+    // The successors with an equal configuration come first, then those that only share a name.
     let changes = &mut entries.changes;
     let alike = successors.len();
     successors.extend(namesakes::find(changes, &successors));
+
+    // `state mv` helps only where one address goes and another comes, and not for a replacement.
     let is = |index: usize, action: Action| changes[index].action == action;
     let moves = |successor: &&Successor| {
         is(successor.old, Action::Delete) && is(successor.new, Action::Create)
@@ -57,6 +62,7 @@ pub(super) fn note(
     let unsure = unsure.filter(|pair| !taken.contains(pair.1));
     let unsure: Vec<Pair<'_>> = unsure.collect();
     let named: Vec<Pair<'_>> = named.iter().map(pair).collect();
+
     let moves = || Moves::new(results, changes);
     let warnings = [
         renamed(&sure, "has the configuration of", moves, &graph.spelling),
@@ -64,6 +70,7 @@ pub(super) fn note(
         perhaps_renamed(&unsure, &graph.spelling),
     ];
     let warnings = warnings.into_iter().flatten().collect();
+
     for successor in successors {
         // `create_before_destroy` says that there can be a second one.
         let is_made_first =
@@ -159,6 +166,7 @@ impl<'a> Moves<'a> {
         if same == 0 || old.is_empty() || new.is_empty() {
             return None;
         }
+
         let renamed = |address: &Address| {
             let steps = address.steps();
             Some(Address::from_steps(
@@ -169,6 +177,7 @@ impl<'a> Moves<'a> {
             let comes = renamed(address).and_then(|to| self.coming.get(&to));
             comes.is_some_and(|kind| self.going.get(address) == Some(kind))
         };
+
         let mut below = self.recorded.iter();
         let whole = below.all(|address| !address.steps().starts_with(old) || moves(address));
         let explained = |pair: &Pair<'_>| renamed(pair.0).as_ref() == Some(pair.1);
@@ -191,6 +200,7 @@ fn renamed<'a>(
             .command_hints
             .quote(&format!("state mv {old} {new}"))
     };
+
     let alike = format!(
         "{} {like} {}, which goes",
         spelling.of(new),
@@ -201,6 +211,7 @@ fn renamed<'a>(
         1 => format!("{alike}, and 1 more is like that"),
         _ => format!("{alike}, and {others} more are like that"),
     };
+
     let (question, command, kept) = match moves().around(pairs) {
         Some((old, new)) => {
             let question = format!("was {} renamed", spelling.of(&old));

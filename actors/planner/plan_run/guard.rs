@@ -35,6 +35,9 @@ impl PlanRun<'_> {
             self.guard_deposed(gate, record).await;
             self.warn_of_twins(gate, record);
         }
+
+        // A resource that is removed takes its deposed objects with it, and they need the same
+        // check.
         let is_deleted = |entry: &Entry| entry.action == Action::Delete || entry.gone;
         let deleted = self.results.gone.iter();
         let deleted = deleted.filter(|(_, entry)| is_deleted(entry));
@@ -93,6 +96,8 @@ impl PlanRun<'_> {
     /// Fails the plan if the apply would find no instance to destroy a deposed object with.
     async fn check_instance_of_deposed(&mut self, record: &Record, old: &Deposed) {
         let key = &old.provider_key;
+
+        // The record's own instance is known to exist, since the plan has just used it.
         if old.provider_config.is_none() && (key.is_empty() || *key == record.origin.provider_key) {
             return;
         }
@@ -104,6 +109,9 @@ impl PlanRun<'_> {
     }
 
     /// Passes the protection of a forgotten record on to the record that keeps its object.
+    ///
+    /// Suppose a protected database is imported under a new name, and its old record is forgotten.
+    /// Without this, the next edit could destroy the database.
     pub(super) fn pass_on_protection(
         &mut self,
         gate: &DestroyGate,
@@ -112,6 +120,7 @@ impl PlanRun<'_> {
     ) -> Result<(), RunError> {
         let (graph, records) = (&self.context.graph, self.results.records.clone());
         let recorded_lifecycle = graph.recorded_lifecycle(graph.index(&record.addr), record);
+
         let DestroyRefusal::AlsoHeld(successor) = why else {
             return Ok(());
         };
@@ -121,10 +130,13 @@ impl PlanRun<'_> {
         else {
             return Ok(());
         };
+
         let index = graph.index(successor);
         if stored.prevent_destroy || self.options.destroys() && index.is_none() {
             return Ok(());
         }
+
+        // If this plan does not write the other record, the protection would be lost with this one.
         let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.undecided.holds(*at);
         let Some(index) = index
             .filter(is_planned)
@@ -132,6 +144,7 @@ impl PlanRun<'_> {
         else {
             return Err(gate.refusal(record, &DestroyRefusal::Protected));
         };
+
         let mut protected = stored.value.clone();
         protected.prevent_destroy = true;
         let now = graph.recorded_lifecycle(Some(index), &protected);
@@ -141,6 +154,7 @@ impl PlanRun<'_> {
         } else {
             protected.recorded_lifecycle()
         };
+
         let reason = Reason::LifecycleChanged(was, now);
         match self.results.entries.remove(index) {
             Some(mut entry) => {
@@ -152,6 +166,7 @@ impl PlanRun<'_> {
             }
             None => self.results.rewrite(graph, index, vec![reason])?,
         }
+
         let successors = &mut self.results.protection_successors;
         successors.push((record.addr.clone(), successor.clone()));
         Ok(())
@@ -222,21 +237,24 @@ impl PlanRun<'_> {
             Some(_) => "-replace names it".to_owned(),
             None => "the last apply did not finish it".to_owned(),
         };
+
         let reason = self.context.graph.refusal_text(address, why);
         let mut error = Diagnostic::error(format!(
             "{}: would be replaced, as {because}, but {reason}",
             self.spell(address)
         ));
+
         let mut lines = Vec::new();
         for path in forcing {
-            let index = self
+            let position = self
                 .context
                 .evaluator
                 .position_of(address, path.clone())
                 .await;
-            lines.extend(index.map(|at| format!("    {at}")));
+            lines.extend(position.map(|at| format!("    {at}")));
         }
         lines.dedup();
+
         let graph = &self.context.graph;
         let help = match why {
             DestroyRefusal::Protected => graph

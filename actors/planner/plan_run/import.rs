@@ -31,6 +31,7 @@ pub(in crate::planner) async fn import(
         Options::default(),
     )
     .await?;
+
     let index = match run.index_to_import(&asked.address).await {
         Ok(index) => index,
         Err(error) => {
@@ -40,6 +41,8 @@ pub(in crate::planner) async fn import(
             return Err(error);
         }
     };
+
+    // Finding the resource may have planned others. Only the import itself is to last.
     let carried = context.nodes.unwritten.take_carried();
     let undone = context.locker.undo_unconfirmed(&carried).await;
     undone.map_err(|refusal| RunError::rejected("import", &refusal, &context.graph.spelling))?;
@@ -52,6 +55,7 @@ pub(in crate::planner) async fn import(
             (Status::Failed, "0 imported", errors.collect())
         }
     };
+
     let close = Close {
         status,
         summary: summary.to_owned(),
@@ -74,6 +78,7 @@ impl PlanRun<'_> {
         {
             self.decide_nodes().await?;
         }
+
         let problem = match graph.index(address) {
             None if is_open() => {
                 "may be declared only after an apply; apply the other changes first".to_owned()
@@ -112,6 +117,7 @@ impl PlanRun<'_> {
             .ephemerals
             .provide(EphemeralReader::Node(index))
             .await?;
+
         let config = if asked.write {
             Data::Null
         } else {
@@ -147,6 +153,7 @@ impl PlanRun<'_> {
                 .ask(Load(self.evaluator_input()))
                 .await?;
         }
+
         let graph = Arc::clone(&self.context.graph);
         let node = &graph.nodes[index];
         let task = self.import_task(index, asked).await?;
@@ -156,6 +163,9 @@ impl PlanRun<'_> {
         let mut report = plan::run(&self.context.nodes, work).await;
         self.results.note_read(&report);
         let written = report.written.take();
+
+        // The import is recorded by now. What follows only tells the user what the next plan will
+        // do.
         let (gate, records) = (self.gate(BTreeSet::new()), self.results.records.clone());
         if let Some(record) = records.at(index) {
             self.results.warnings.remove(&asked.address);
@@ -173,6 +183,7 @@ impl PlanRun<'_> {
                 }
             }
         }
+
         let next = match report.result {
             Err(error) if !report.imported => return Err(error),
             Err(error) => Err(error),
@@ -185,6 +196,7 @@ impl PlanRun<'_> {
                 Ok(Some(Box::new(change)))
             }
         };
+
         Ok(Imported {
             next,
             written: written.map(|config| (Arc::clone(&node.typed.block), config)),

@@ -25,6 +25,7 @@ impl PlanRun<'_> {
     /// Moves the records that `$from` names.
     pub(super) async fn move_records(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
         self.check_conversions(&moves).await?;
+
         // The record of a resource says itself where it comes from.
         for (from, to) in moves.iter().filter(|(from, _)| from.mode == Mode::Data) {
             let causes = self.requests.entry(to.clone()).or_default();
@@ -43,6 +44,7 @@ impl PlanRun<'_> {
             else {
                 continue;
             };
+
             // A plugin that breaks down has not refused. The plan of the node reports it.
             let Ok(plugin) = self
                 .context
@@ -53,6 +55,7 @@ impl PlanRun<'_> {
             else {
                 continue;
             };
+
             let spelling = &self.context.graph.spelling;
             if let Err(PluginError::Refused(all)) = convert(&plugin, record, decl, spelling).await {
                 for Diagnostic {
@@ -71,6 +74,7 @@ impl PlanRun<'_> {
         errors.into_result()
     }
 
+    /// Moves records in the state, or only in memory if this plan may not write them.
     pub(super) async fn relocate(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
         let Some((_, first)) = moves.first() else {
             return Ok(());
@@ -105,6 +109,7 @@ impl PlanRun<'_> {
         });
         let moved = moved.await;
         moved.map_err(|_| RunError::failed("the transaction ended"))??;
+
         self.results.records = RecordIndex::new(
             &self.context.graph,
             self.context.locker.state().records().await?,
@@ -122,11 +127,15 @@ impl PlanRun<'_> {
     /// Returns the records that `$from` names, each with its new address.
     pub(super) fn moves(&self, is_wanted: impl Fn(usize) -> bool) -> Result<Vec<Move>, SpecErrors> {
         let (graph, records) = (&self.context.graph, &self.results.records);
+
+        // A record that an earlier plan has moved already is still found by its former addresses.
         let mut by_former = HashMap::new();
         for (_, record) in records.indexed() {
             by_former.extend(record.extras.moved_from.iter().map(|from| (from, record)));
         }
         let find = |from| Some((from, records.get(from).or(by_former.get(from).copied())?));
+
+        // A node that has a record of its own stays as it is. `check_occupied` looks at those.
         let mut claimed = HashMap::new();
         let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
         for (index, decl) in graph.nodes.iter().map(|node| &node.decl).enumerate() {
@@ -136,6 +145,8 @@ impl PlanRun<'_> {
             if records.at(index).is_some() || self.is_left_out(index) {
                 continue;
             }
+
+            // An earlier plan may have moved the record to another node that names it too.
             let holder = graph.asks_for_move(record).then_some(&record.addr);
             let problem = if *from == record.addr && graph.index(from).is_some() {
                 format!(
@@ -165,6 +176,8 @@ impl PlanRun<'_> {
         let (graph, records) = (&self.context.graph, self.results.records.clone());
         let leaving: HashSet<&Address> = moves.iter().map(|(from, _)| &from.addr).collect();
         let arriving: HashMap<_, _> = moves.iter().map(|(from, to)| (to, from)).collect();
+
+        // Finds the record that a node names while it has, or is getting, another one.
         let named = |index: usize| {
             let decl = &graph.nodes[index].decl;
             let from = decl.extras.from.iter();
@@ -174,11 +187,13 @@ impl PlanRun<'_> {
             let own = records.at(index).or(arriving.get(&decl.address).copied())?;
             (!is_copy(own, first)).then_some(first)
         };
+
         let mut errors = SpecErrors::default();
         for index in 0..graph.nodes.len() {
             let Some(record) = named(index).filter(|_| !self.is_left_out(index)) else {
                 continue;
             };
+
             let (decl, from) = (&graph.nodes[index].decl, &record.addr);
             let to = &decl.address;
             let both = format!(
@@ -187,10 +202,13 @@ impl PlanRun<'_> {
                 graph.spell(to)
             );
             let problem = match graph.index(from) {
+                // The two nodes swap their names, or each takes that of the next one.
                 Some(source) if named(source).is_some() => format!(
                     "{both}; swap or shift records with {}, and remove this line",
                     graph.command("state mv")
                 ),
+                // The old record has no node any more. A mere warning would let the plan destroy
+                // the object that the user meant to keep.
                 None if !record.forget && !graph.undecided.keeps(record) => format!(
                     "{both}; forget one of the two with {}, or remove this line to have {} \
                      destroyed",

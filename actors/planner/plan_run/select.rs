@@ -25,6 +25,7 @@ impl PlanRun<'_> {
             Selection::Only(names) => (command_hints.only(), names),
             Selection::Except(names) => (command_hints.except(), names),
         };
+
         let needs = self.needs();
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
         for name in names {
@@ -33,6 +34,9 @@ impl PlanRun<'_> {
                 .filter(|node| !node.is_group() && node.is_in(name.as_str()));
             let containers: Vec<_> = self.results.deciders.near(name).collect();
             let has_nodes = |path: &Address| needs.keys().any(|it| it.is_in(path.as_str()));
+
+            // A mistyped address would give "No changes". A block with `count = 0` is no mistake,
+            // nor is one whose instances are not known yet.
             if containers.is_empty()
                 && below.clone().next().is_none()
                 && !self
@@ -46,6 +50,8 @@ impl PlanRun<'_> {
             named.extend(below);
             deciding.extend(containers.into_iter().flatten());
         }
+
+        // `-only` takes along all that its nodes need. `-except` leaves out all that needs them.
         let left_out: BTreeSet<Address> = if matches!(self.options.selection, Selection::Only(_)) {
             named.extend(deciding);
             let chosen = closure(named, &needs);
@@ -92,6 +98,7 @@ impl PlanRun<'_> {
         // Changes that an earlier round has planned stay in the plan.
         let graph = &self.context.graph;
         left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
+
         if let Some(address) = self
             .options
             .replace
@@ -122,6 +129,7 @@ impl PlanRun<'_> {
         let is_deleted = |address: &Address| {
             records.get(address).is_some() && (destroy || graph.index(address).is_none())
         };
+
         for node in &graph.nodes {
             add(
                 &node.decl.address,
@@ -136,6 +144,9 @@ impl PlanRun<'_> {
                 );
             }
         }
+
+        // The direction is reversed for a delete: a network can go only with the servers that use
+        // it.
         for (used, user) in records.needed_users(records.sorted().map(|it| &it.value), is_deleted) {
             add(&used, &[user]);
         }
@@ -150,6 +161,7 @@ impl PlanRun<'_> {
                 of_type.push(node.decl.address.clone());
             }
         }
+
         for record in records.sorted() {
             add(&record.addr, &[]);
             // A record goes with the node that it is about to move to.
@@ -164,6 +176,9 @@ impl PlanRun<'_> {
                 // Only the import shows whether it is the same object.
                 let importing = importing.get(record.origin.type_name.as_str());
                 add(&record.addr, importing.map_or(&[], Vec::as_slice));
+
+                // An undecided loop may still declare the record, so the nodes that decide it are
+                // needed.
                 let around = self.results.deciders.around(record.addr.as_str());
                 around.for_each(|deciders| add(&record.addr, deciders));
             }
@@ -190,6 +205,9 @@ impl PlanRun<'_> {
             let origin = (&record.origin.provider_key, &record.origin.type_name);
             names.extend(name.map(|name| ((origin, name), &record.addr)));
         }
+
+        // Suppose the bucket `logs` moves from `a` to `b` without a `moved` block, and only `b` is
+        // selected. The later delete of `a` would take the bucket of `b` with it.
         let made = plan.changes.iter().filter(|it| it.action == Action::Create);
         for change in made.filter(|_| !names.is_empty()) {
             let after = change.after.as_deref();

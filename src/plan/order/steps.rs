@@ -171,6 +171,8 @@ pub fn apply_order(
     edges.extend(barriers.iter().flat_map(Barrier::edges));
     count += barriers.len();
 
+    // Old and new edges together can form a cycle. Drop the weakest reason first, and only inside
+    // the cycles, so that the rest of the apply keeps its order.
     for reason in [
         OrderingReason::Care,
         OrderingReason::Distant,
@@ -190,6 +192,8 @@ pub fn apply_order(
             edges.extend(barrier.bypasses(&component_of));
         }
     }
+
+    // A cycle that is left has only required edges.
     let (before, after) = neighbours(count, &edges);
     if sorted(&before, &after).is_none() {
         let component_of = components(&before);
@@ -265,6 +269,7 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         Some(at) => Some(make_of(*at)),
         None => passes.get(&estate.node_or_group(address)?).copied(),
     };
+
     let mut edges = Vec::new();
     let mut add_edge = |first, then, reason| {
         edges.push(Edge {
@@ -273,12 +278,15 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             reason,
         })
     };
+
+    // A node without a task still passes on the order from its inputs to its readers.
     for (at, index) in kept.iter().enumerate() {
         let upstream = estate.upstream[*index].iter();
         for first in upstream.filter_map(|up| made(estate.address(*up))) {
             add_edge(first, 2 * tasks.len() + at, OrderingReason::Must);
         }
     }
+
     for (at, task) in tasks.iter().enumerate() {
         let (end, make) = (end_of(at), make_of(at));
         let replaced = task.step_kind == StepKind::Replaced;
@@ -290,20 +298,27 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         if let Some(successor) = task.successor.and_then(|successor| indexes.get(successor)) {
             add_edge(end, make_of(*successor), OrderingReason::Same);
         }
+
         for first in task.declared.iter().filter_map(made) {
             add_edge(first, make, OrderingReason::Must);
             if replaced {
                 add_edge(first, end, OrderingReason::Care);
             }
         }
+
+        // A data source that lists servers must not see one that this apply removes.
         let awaited = task.awaited.iter().filter_map(|node| indexes.get(node));
         for gone in awaited.filter(|at| tasks[**at].step_kind == StepKind::Gone) {
             add_edge(end_of(*gone), make, OrderingReason::Same);
         }
+
+        // An object can go only after those that use it, also if they are deposed.
         let used = task.deposed.iter().filter_map(|used| indexes.get(used));
         for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
             add_edge(end, end_of(*used), OrderingReason::Older);
         }
+
+        // The recorded edges say what the old object uses, whatever the text says now.
         let direct = task
             .recorded
             .iter()

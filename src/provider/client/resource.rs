@@ -25,11 +25,13 @@ impl Client {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let of = self.type_of(type_name, schema);
+
         let request = wire::validate_resource_config::Request {
             type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
             client_capabilities: capabilities(),
         };
+
         let name = self.names().validate_resource;
         let answer: wire::validate_resource_config::Response = self.call(name, request).await?;
         warnings(end_at_sets(answer.diagnostics, &of))
@@ -49,6 +51,7 @@ impl Client {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let of = self.type_of(type_name, schema);
+
         if version > schema.version {
             return Err(CallError::Newer {
                 plugin: self.0.plugin.clone(),
@@ -58,14 +61,19 @@ impl Client {
                 known: schema.version,
             });
         }
+
+        // The plugin would refuse an attribute that it has dropped without a new schema version. An
+        // older record is passed whole, since the upgrade may need its old attributes.
         if version == schema.version {
             json::strip(&mut raw, &of);
         }
+
         let request = wire::upgrade_resource_state::Request {
             type_name: type_name.to_owned(),
             version,
             raw_state: Some(value::raw_state(raw.to_string().into_bytes())),
         };
+
         let answer = self.call("UpgradeResourceState", request).await?;
         let answer: wire::upgrade_resource_state::Response = answer;
         let warnings = warnings(answer.diagnostics)?;
@@ -88,6 +96,7 @@ impl Client {
         let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
+
         let request = wire::read_resource::Request {
             type_name: type_name.to_owned(),
             current_state: to_wire("the object", &request.state, &of)?,
@@ -96,6 +105,7 @@ impl Client {
             client_capabilities: capabilities(),
             current_identity: self.identity_to_wire(type_name, identity).await?,
         };
+
         let answer = self.call("ReadResource", request).await?;
         let answer: wire::read_resource::Response = answer;
         let warnings = warnings(answer.diagnostics)?;
@@ -106,6 +116,7 @@ impl Client {
         if !state.is_wholly_known() {
             return Err(self.breach("gave an object with unknown values when it read it"));
         }
+
         Ok(Read {
             state,
             private: answer.private,
@@ -126,6 +137,7 @@ impl Client {
         let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
+
         let request = wire::plan_resource_change::Request {
             type_name: type_name.to_owned(),
             prior_state: to_wire("the prior object", &request.prior, &of)?,
@@ -136,13 +148,16 @@ impl Client {
             client_capabilities: capabilities(),
             prior_identity: self.identity_to_wire(type_name, identity).await?,
         };
+
         let answer = self.call("PlanResourceChange", request).await?;
         let answer: wire::plan_resource_change::Response = answer;
         let warnings = warnings(end_at_sets(answer.diagnostics, &of))?;
         self.refuse_deferral(answer.deferred)?;
         let planned = self.read_value("a plan", answer.planned_state.as_ref(), &of)?;
+
         // The legacy SDK gets no leniency here: the value would be planned again and again.
         self.refuse_write_only(&schema.block, &planned)?;
+
         let paths = answer.requires_replace.iter();
         Ok(Planned {
             planned,
@@ -167,6 +182,7 @@ impl Client {
         let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
+
         let request = wire::apply_resource_change::Request {
             type_name: type_name.to_owned(),
             prior_state: to_wire("the prior object", &request.prior, &of)?,
@@ -176,6 +192,7 @@ impl Client {
             provider_meta: self.meta(&offer, request.meta.as_deref())?,
             planned_identity: self.identity_to_wire(type_name, identity).await?,
         };
+
         let answer = self.call("ApplyResourceChange", request).await?;
         let answer: wire::apply_resource_change::Response = answer;
         let mut diagnostics = diagnostic::from_wire(end_at_sets(answer.diagnostics, &of));
@@ -183,6 +200,7 @@ impl Client {
             Ok(state) => state,
             Err(error) => return Err(with_reasons(error, &diagnostics)),
         };
+
         let identity = self
             .identity_from_wire(type_name, answer.new_identity)
             .await;
@@ -207,6 +225,7 @@ impl Client {
         if !offer.capabilities.move_state {
             return Err(refusal("the provider converts no objects".to_owned()));
         }
+
         let raw = |json: &serde_json::Value| value::raw_state(json.to_string().into_bytes());
         let identity = request.identity.as_ref();
         let plain = identity.and_then(|old| pravo_model::json::to_plain(&old.data).ok());
@@ -220,11 +239,13 @@ impl Client {
             source_identity: plain.as_ref().map(raw),
             source_identity_schema_version: identity.map_or(0, |old| old.version),
         };
+
         let answer = self.call("MoveResourceState", request).await?;
         let answer: wire::move_resource_state::Response = answer;
         let warnings = warnings(answer.diagnostics)?;
         let of = self.type_of(type_name, schema);
         let state = self.read_value("an object", answer.target_state.as_ref(), &of)?;
+
         // A null object would be taken for one that is gone.
         if state.is_null() || !state.is_wholly_known() {
             return Err(refusal(
@@ -232,6 +253,7 @@ impl Client {
             ));
         }
         self.refuse_write_only(&schema.block, &state)?;
+
         Ok(Read {
             state: object::normalise(&schema.block, state),
             private: answer.target_private,
@@ -254,6 +276,7 @@ impl Client {
             );
             return Err(refusal(text));
         };
+
         let names = || schema.attributes.iter().map(|a| a.name.as_str());
         let wrong = |what: String| {
             let all = Vec::from_iter(names()).join(", ");
@@ -261,6 +284,7 @@ impl Client {
                 "{what}; the identity of a {type_name} has {all}"
             )))
         };
+
         if let Some((name, _)) = given.iter().find(|(name, _)| !names().any(|n| n == *name)) {
             return wrong(format!("{name} is not known"));
         }
@@ -269,6 +293,7 @@ impl Client {
         if let Some(missing) = required.find(|a| value(&a.name).is_null()) {
             return wrong(format!("{} is required", missing.name));
         }
+
         Ok(Identity {
             version: schema.version,
             data: Data::Map(names().map(|name| (name, value(name))).collect()),
@@ -289,16 +314,19 @@ impl Client {
                 Some(self.whole_identity(type_name, given).await?),
             ),
         };
+
         let request = wire::import_resource_state::Request {
             type_name: type_name.to_owned(),
             id,
             client_capabilities: capabilities(),
             identity: self.identity_to_wire(type_name, identity.as_ref()).await?,
         };
+
         let answer = self.call("ImportResourceState", request).await?;
         let mut answer: wire::import_resource_state::Response = answer;
         let warnings = warnings(answer.diagnostics)?;
         self.refuse_deferral(answer.deferred)?;
+
         let count = answer.imported_resources.len();
         let imported = answer.imported_resources.pop().filter(|_| count == 1);
         let imported =
@@ -307,6 +335,7 @@ impl Client {
             let other = imported.type_name;
             return Err(self.breach(format!("gave a {other:?} for the import of a {type_name}")));
         }
+
         let of = self.type_of(type_name, schema);
         let state = self.read_value("an object", imported.state.as_ref(), &of)?;
         if state.is_null() {

@@ -53,6 +53,7 @@ impl Locker {
         let mut on_wait = Some(on_wait);
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
+
         loop {
             let (held, mut refusal) = self.attempt(addrs, options).await;
             if refusal.is_none()
@@ -64,9 +65,13 @@ impl Locker {
                     .await
                     .err();
             }
+
             let Some(refusal) = refusal else {
                 return Ok(held);
             };
+
+            // A run never waits while it holds a lock. Two runs could otherwise each wait for the
+            // other.
             self.release_all(held, ReleaseMode::Nothing).await?;
             let waited = started.elapsed();
             let limit = match &refusal {
@@ -82,6 +87,7 @@ impl Locker {
                 }
                 _ => return Err(refusal),
             };
+
             if waited >= limit {
                 return Err(self.count_others(addrs, refusal).await);
             }
@@ -96,6 +102,7 @@ impl Locker {
         let mut refusals = BTreeMap::new();
         let addrs: Vec<Address> = addrs.iter().cloned().collect();
         let (first, rest) = addrs.split_at(addrs.len().min(1));
+
         for group in [first, rest] {
             let take = |addr: Address| {
                 let (locker, options) = (self.clone(), options.clone());
@@ -134,6 +141,8 @@ impl Locker {
         match self.state.transaction(txn).await {
             Ok(Some(transaction)) => transaction.status == Status::Running,
             Ok(None) => false,
+            // In doubt the holder is at work, which only means that this run does not wait for it
+            // unasked.
             Err(_) => true,
         }
     }
@@ -234,6 +243,7 @@ impl Locker {
         let held = self.acquire_all(addrs, &options).await?;
         let since = self.clock.now();
         let expires = since + span;
+
         let mut reserved: Vec<HeldLock> = Vec::with_capacity(held.len());
         let mut held: VecDeque<HeldLock> = held.into();
         while let Some(mut lock) = held.pop_front() {

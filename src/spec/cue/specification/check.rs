@@ -20,6 +20,7 @@ pub(super) fn depends_on(
     let Some(list) = field.and_then(|v| view.named(v, "$depends_on")) else {
         return Ok(());
     };
+
     let mut errors = SpecErrors::default();
     let mut path = thing.path.clone();
     path.push(view.ev.string_label("$depends_on"));
@@ -29,6 +30,7 @@ pub(super) fn depends_on(
         if !graph.reads(&path, view).0.is_empty() {
             continue;
         }
+
         let found = match view.shape(element) {
             Shape::String(text) => format!("the text {text:?}"),
             Shape::Number(text) => text,
@@ -67,6 +69,7 @@ pub(super) fn wrong_names(
     let Some(v) = view.vertex(path) else {
         return errors;
     };
+
     let mut stack = vec![(path.to_vec(), v)];
     while let Some((path, v)) = stack.pop() {
         if view.shape(v) == Shape::Open {
@@ -90,6 +93,7 @@ pub(super) fn wrong_names(
                 ));
             }
         }
+
         let children = if deep {
             view.below(&path, v)
         } else {
@@ -111,6 +115,7 @@ pub(super) fn own_names(view: &mut View, thing: &KindStruct) -> SpecErrors {
     let Some(v) = view.vertex(&thing.path) else {
         return errors;
     };
+
     let mut stack = vec![(thing.path.clone(), v)];
     while let Some((path, v)) = stack.pop() {
         let is_empty = matches!(view.shape(v), Shape::Open | Shape::Error(_));
@@ -129,6 +134,7 @@ pub(super) fn own_names(view: &mut View, thing: &KindStruct) -> SpecErrors {
                 continue;
             }
         }
+
         let composite = view.composite(v).unwrap_or(v);
         for child in view.ev.arcs(composite).to_vec() {
             let label = view.ev.label(child);
@@ -162,6 +168,7 @@ pub(super) fn copied_containers(
             let Some((from, position)) = copied.find(|(from, _)| !from.is_empty()) else {
                 continue;
             };
+
             let (name, from) = (view.text(path), view.text(&from));
             errors.append(SpecErrors::at(
                 format!(
@@ -185,6 +192,8 @@ pub(super) fn handed_over(
     let Some((last, parent)) = thing.path.split_last() else {
         return Ok(());
     };
+
+    // Only a field that the parent's definition declares is a parameter. Any other copy is meant.
     let declares = |view: &View, path: &[Label]| {
         let mut field = path.to_vec();
         field.push(*last);
@@ -195,11 +204,14 @@ pub(super) fn handed_over(
     if !built_from.iter().any(|path| declares(view, path)) {
         return Ok(());
     }
+
+    // It is a mistake only if the value is a resource that exists elsewhere.
     let own = view.references(&thing.path).into_iter().filter(|r| r.own);
     let mut copied = own.filter(|r| graph.makes_nodes(&r.path, view) == Some(true));
     let Some(copied) = copied.find(|r| graph.is_in_node(&r.path)) else {
         return Ok(());
     };
+
     let (name, copied) = (view.text(&thing.path), view.text(&copied.path));
     let label = view.label(*last);
     Err(SpecErrors::at(
