@@ -82,14 +82,17 @@ pub(crate) fn each<I: Sync, T: Send>(
     results.into_iter().flatten().collect()
 }
 
-/// Runs two functions side by side.
+/// Runs two functions side by side. Only the first may wait for the other, because it runs last if
+/// the system gives no thread.
 pub(crate) fn join<A: Send, B>(first: impl Fn() -> A + Sync, second: impl FnOnce() -> B) -> (A, B) {
     std::thread::scope(|scope| {
-        let Ok(thread) = std::thread::Builder::new().spawn_scoped(scope, &first) else {
-            return (first(), second());
-        };
+        let builder = std::thread::Builder::new().stack_size(STACK_BYTES);
+        let thread = builder.spawn_scoped(scope, &first);
         let second = second();
-        let first = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
+        let first = match thread {
+            Ok(thread) => thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
+            Err(_) => first(),
+        };
         (first, second)
     })
 }

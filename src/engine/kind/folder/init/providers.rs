@@ -8,11 +8,12 @@ use crate::invocation::write;
 use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
 use crate::kind::folder::plugins::read_lock;
+use crate::parallel;
 use crate::providers::installer_for;
 use pravo_actors::FoundProvider;
 use pravo_actors::plugins::Located;
-use pravo_install::Installer;
 use pravo_install::modules::Modules;
+use pravo_install::{Installer, PluginOrigin};
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::full_source;
 use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
@@ -48,14 +49,13 @@ pub(super) fn install_all(
         dialect_for_download(context, arguments);
     }
 
-    let mut providers = Vec::new();
-    for (source, requirement) in &needed {
-        providers.push(install(context, installer, source, requirement)?);
-    }
+    let mut providers = install_each(context, installer, &needed)?;
 
     let mut try_to_install = |requirements: &Requirements, problem: &str| {
         for (source, requirement) in requirements {
-            match install(context, installer, source, requirement) {
+            let installed = install(context, installer, source, requirement)
+                .and_then(|taken| finish(context, source, requirement, taken));
+            match installed {
                 Ok(provider) => providers.push(provider),
                 Err(error) => context.warn(&format!("{problem}: {error}")),
             }
@@ -90,20 +90,57 @@ pub(super) fn install_all(
     Ok(providers)
 }
 
-/// Installs a provider and stores its schema. Returns it with the place that it was taken from.
+/// Installs providers one after another, while a second thread asks those that are installed for
+/// their schemas. A large plugin takes seconds to answer.
+fn install_each(
+    context: &Context,
+    installer: &mut Installer<'_>,
+    requirements: &Requirements,
+) -> Result<Vec<(FoundProvider, String)>, Error> {
+    let (sender, installed) = crossbeam_channel::unbounded::<(&str, _, _)>();
+    let finish_all = || -> Result<Vec<_>, Error> {
+        installed
+            .iter()
+            .map(|(source, requirement, taken)| finish(context, source, requirement, taken))
+            .collect()
+    };
+    let install_packages = move || -> Result<(), Error> {
+        for (source, requirement) in requirements {
+            let taken = install(context, installer, source, requirement)?;
+            sender.send((source, requirement, taken)).ok();
+        }
+        Ok(())
+    };
+
+    // An error of a schema belongs to an earlier provider than one of an installation.
+    let (providers, installation) = parallel::join(finish_all, install_packages);
+    let providers = providers?;
+    installation.map(|()| providers)
+}
+
+/// Installs and locks the package of a provider.
 fn install(
     context: &Context,
     installer: &mut Installer<'_>,
     source: &str,
     requirement: &Requirement,
-) -> Result<(FoundProvider, String), Error> {
+) -> Result<PluginOrigin, Error> {
     let folder = Folder::of(context);
     let with_host = folder.source_to_install(source, requirement)?;
     let taken = installer.install(&with_host.to_string(), &requirement.constraint())?;
     if requirement.with_host.is_some() && !installer.is_lock_readonly() {
         folder.name_dialect_in_lock_file(&with_host)?;
     }
+    Ok(taken)
+}
 
+/// Stores the schema of a provider. Returns the provider with the place that it was taken from.
+fn finish(
+    context: &Context,
+    source: &str,
+    requirement: &Requirement,
+    taken: PluginOrigin,
+) -> Result<(FoundProvider, String), Error> {
     let found = store_schema(context, source, requirement.constraint())?;
     let origin = origin(taken, &found);
     Ok((found, origin))
