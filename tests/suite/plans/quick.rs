@@ -198,9 +198,19 @@ fn a_provider_whose_data_sources_have_no_instance_is_not_started() {
     );
     estate.ends(0, "init");
 
-    estate.forget();
-    estate.ends(0, QUICK);
-    assert_eq!(estate.log(), [] as [Value; 0]);
+    // The provider's own log has only calls, and an idle plugin gets none.
+    let starts = || {
+        let mut plan = estate.command(&["plan", "-minimal-refresh"]);
+        let output = plan.env("PRAVO_LOG", "debug").output().unwrap();
+        let log = crate::world::text(&output.stderr);
+        assert!(output.status.success(), "{log}");
+        log.matches("provider started").count()
+    };
+    assert_eq!(starts(), 0);
+
+    write(&estate, r#"module "used" { source = "./lookup" }"#);
+    estate.ends(0, "init");
+    assert_eq!(starts(), 1);
 }
 
 #[test]
