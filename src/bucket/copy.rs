@@ -6,6 +6,7 @@
 //!
 //! A folder that publishes its state rewrites `meta.json` in every apply. Such a write changes only
 //! the sync record for Terraform's file, so it passes the secret on, as the start of its own nonce.
+//! So does the write that raises the format for groups, which most take-overs of large roots make.
 
 use crate::service::{Fetched, Tag};
 use pravo_model::Meta;
@@ -109,7 +110,8 @@ impl LocalCopy {
     }
 
     /// Returns a nonce that keeps the secret, if writing `bytes` over the metadata with this tag
-    /// changes only its links to other states. `fresh` makes it differ from other nonces.
+    /// changes only its format or its links to other states. `fresh` makes it differ from other
+    /// nonces.
     pub(crate) fn nonce_with_old_secret(
         &self,
         over: &Tag,
@@ -117,12 +119,13 @@ impl LocalCopy {
         fresh: &str,
     ) -> Option<String> {
         let head = self.head.as_ref().filter(|it| it.tag == *over)?;
-        let with_old_link = Meta {
+        let rest = Meta {
+            format: head.meta.format,
             terraform: head.meta.terraform.clone(),
             reads: head.meta.reads.clone(),
             ..Meta::parse(bytes).ok()?
         };
-        (with_old_link == head.meta).then(|| format!("{}{END_OF_SECRET}{fresh}", head.secret))
+        (rest == head.meta).then(|| format!("{}{END_OF_SECRET}{fresh}", head.secret))
     }
 
     fn set_nonce(&mut self, nonce: Option<&str>) {

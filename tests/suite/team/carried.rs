@@ -65,6 +65,12 @@ fn applied() -> Estate {
 /// Returns a folder whose bucket has only Terraform's file.
 fn before_take_over(server: &Server) -> Estate {
     let estate = applied();
+    hand_to_bucket(&estate, server);
+    estate
+}
+
+/// Gives a folder a backend that has its state only as Terraform's file.
+fn hand_to_bucket(estate: &Estate, server: &Server) {
     estate.ends(0, "state export-tfstate exported");
     server
         .store()
@@ -74,7 +80,6 @@ fn before_take_over(server: &Server) -> Estate {
     let backend = json!({"terraform": {"backend": {"s3": s3}}});
     estate.world.write("backend.tf.json", backend.to_string());
     estate.ends(0, "init -reconfigure");
-    estate
 }
 
 fn contents(server: &Server) -> BTreeMap<String, Vec<u8>> {
@@ -337,6 +342,30 @@ fn a_first_plan_lists_the_missing_state_once() {
         1,
         "{log:?}"
     );
+}
+
+#[test]
+fn a_take_over_that_raises_the_format_leaves_a_pack() {
+    let estate = folder();
+    estate.world.write(
+        "many/main.tf",
+        r#"resource "terraform_data" "each" { count = 40 }"#,
+    );
+    let module = r#"module "many" { source = "./many" };"#;
+    write(
+        &estate,
+        &(thing("web", "depends_on = [module.many]") + module),
+    );
+    estate.ends(0, "init");
+    estate.apply();
+
+    let server = Server::start(&[]);
+    hand_to_bucket(&estate, &server);
+    estate.apply();
+
+    std::fs::remove_dir_all(estate.world.dir.join(".cache/pravo/buckets")).ok();
+    let sent = super::requests(&estate, &server, "plan");
+    assert!(sent.len() < 20, "{sent:?}");
 }
 
 #[test]
