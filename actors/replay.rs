@@ -1,8 +1,8 @@
 //! Follows each record through the skipped commits, from the oldest to this job's.
 //!
 //! Say that a skipped commit moves `db` to `main`, and the next one deletes the `moved` block. This
-//! job sees only `main`, and would destroy `db`. A *replayed record* is that record as a queue would
-//! have left it after one commit, so the last one tells the plan to move it.
+//! job sees only `main`, and would destroy `db`. A *replayed record* is that record as a queue
+//! would have left it after one commit, so the last one tells the plan to move it.
 //!
 //! A record may have taken several paths: git does not say which parent of a merge was the trunk,
 //! and Terraform's file does not say which commits were applied to it. All paths are kept. The plan

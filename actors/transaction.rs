@@ -259,8 +259,8 @@ impl Handler<Appended> for Transaction {
             Err(error) => error,
         };
 
-        // The provider has already made the change. If its result were dropped, the next apply would
-        // create the object a second time.
+        // The provider has already made the change. If its result were dropped, the next apply
+        // would create the object a second time.
         let (addr, record) = match append.write {
             Write::Put(record, _) => (record.addr.clone(), Some(*record)),
             Write::Remove(address, _) => (address, None),

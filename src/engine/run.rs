@@ -6,8 +6,8 @@
 //!
 //! Dropping a run ends its providers.
 //!
-//! Read next: `run/pending.rs` reads and checks before the actors start, and `actors/session.rs` runs
-//! them.
+//! Read next: `run/pending.rs` reads and checks before the actors start, and `actors/session.rs`
+//! runs them.
 
 mod branch;
 mod checkout;

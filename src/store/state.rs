@@ -209,8 +209,8 @@ impl State {
     }
 
     /// Refuses to write in the clear to a state that was sealed after this command opened it.
-    /// A plan can wait at its prompt while a colleague runs `state protect`. Its apply has no key, and
-    /// would put readable secrets beside the encrypted ones.
+    /// A plan can wait at its prompt while a colleague runs `protect init`. Its apply has no key,
+    /// and would put readable secrets beside the encrypted ones.
     pub(crate) async fn refuse_if_sealed_since(&self) -> Result<(), Error> {
         if self.is_sealed() {
             return Ok(());
@@ -283,8 +283,8 @@ impl State {
 
     /// Turns the error of a write into a success if the object has the bytes after all.
     ///
-    /// A bucket can store a record and lose its response. Without the new version, this command would
-    /// take its own write for that of another, and stop with a conflict.
+    /// A bucket can store a record and lose its response. Without the new version, this command
+    /// would take its own write for that of another, and stop with a conflict.
     async fn read_back(
         &self,
         key: &str,

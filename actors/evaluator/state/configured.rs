@@ -44,9 +44,9 @@ impl EvalState {
         let facts = (hash.as_ref().ok_or(&config), has_destroy_commands);
         let digest = hash::sha256_hex(format!("{facts:?}").as_bytes());
 
-        let object_schema = node.typed.schema.block.object_schema();
+        let block = node.typed.schema.block.object_schema();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
-            && matches!(self.recorded(index), Ok(Some(object)) if shows(object_schema, &config, &object));
+            && matches!(self.recorded(index), Ok(Some(object)) if shows(block, &config, &object));
         let configured = ConfiguredResource {
             arguments: Arguments {
                 digest: digest.as_str().into(),

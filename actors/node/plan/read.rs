@@ -118,8 +118,8 @@ impl PriorObject {
         self.read.as_ref().map(|(_, found)| *found)
     }
 
-    /// Puts what the read found into the record. `provider_plan` is the provider's plan for the object,
-    /// if there is one.
+    /// Puts what the read found into the record. `provider_plan` is the provider's plan for the
+    /// object, if there is one.
     ///
     /// Under a changed provider configuration the record is written only if the provider has
     /// nothing to do. Otherwise it keeps the old digest, so every plan sees the change until an

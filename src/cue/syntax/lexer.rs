@@ -78,7 +78,8 @@ impl<'a> Lexer<'a> {
         std::iter::repeat_with(move || ahead.next().tok).filter(|it| *it != Tok::Comment)
     }
 
-    /// Reads on for further problems. After a mistake in an interpolation, those would be false ones.
+    /// Reads on for further problems. After a mistake in an interpolation, those would be false
+    /// ones.
     pub(crate) fn skip_rest(&mut self) {
         while self.strings.is_empty() && self.next().tok != Tok::Eof {}
     }

@@ -46,7 +46,8 @@ impl Evaluator {
         matches!(ends.next(), None | Some(Turn::Round(_)))
     }
 
-    /// Returns true if a disjunction calls itself with an argument that is smaller than ever before.
+    /// Returns true if a disjunction calls itself with an argument that is smaller than ever
+    /// before.
     ///
     /// No clause ends `#F: {of: string, …} | {of: [_], … #F & {of: inner} …}`, and an alternative
     /// that does not fit makes its call too. So such a call is followed only where it has to end.
