@@ -432,3 +432,37 @@ fn earlier_sets_of_objects_plan_no_change_and_their_plans_apply() {
         earlier.ok(&format!("plan -detailed-exitcode -full {flag} release=2"));
     }
 }
+
+#[test]
+fn the_plans_of_an_earlier_branch_apply_and_are_published() {
+    for is_stored in [false, true] {
+        let earlier = Earlier::unpack("314e7a2-branch");
+        earlier.assert_opens_whole();
+
+        let plans = earlier.printed("plans");
+        let id = plans["plans"][0]["id"].as_str().unwrap();
+        let plan = if is_stored { id } else { "secret.plan" };
+        has(
+            &earlier.ok(&format!("apply {plan}")),
+            "1 added, 0 changed, 1 destroyed",
+        );
+
+        let file = earlier.server.store().objects["web.tfstate"].bytes.clone();
+        has(&text(&file), r#""two""#);
+        earlier.ok("plan -detailed-exitcode");
+        earlier.ok("state verify");
+    }
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn an_earlier_branch_is_followed_with_git_from_its_own_apply() {
+    let earlier = Earlier::unpack("314e7a2-branch");
+    earlier.world.shell("sh -e history.sh 3");
+
+    has(
+        &earlier.ok("apply -auto-approve -base main"),
+        "1 added, 0 changed, 1 destroyed",
+    );
+    earlier.ok("plan -detailed-exitcode -base main");
+}
