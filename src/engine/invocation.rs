@@ -21,7 +21,7 @@ use pravo_model::transaction::Commit;
 use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, Syntax, Time};
 use pravo_plan::saved::TerraformInputs;
 use pravo_store::{Locker, State, SystemProcesses};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -36,6 +36,7 @@ pub(crate) struct Invocation {
     typed_root: Option<String>,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
+    pipes: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
     pub(crate) syntax: Syntax,
     /// The tags of the project, or of the saved plan that is applied.
     pub(crate) tags: Vec<String>,
@@ -70,6 +71,7 @@ impl Invocation {
             typed_root: project.typed_root.clone(),
             options: Arc::clone(&project.options),
             platform: Arc::clone(&project.platform),
+            pipes: Arc::clone(&project.pipes),
             syntax: if project.is_terraform() {
                 Syntax::Terraform
             } else {

@@ -15,9 +15,10 @@ pub use options::{Listener, ProjectOptions};
 use crate::error::Error;
 use crate::other_roots::OtherRoots;
 use crate::platform::{self, Platform};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 /// A directory with a specification, and the state that it names.
 ///
@@ -35,6 +36,8 @@ pub struct Project {
     pub(crate) platform: Arc<Platform>,
     /// The other roots, if this is one of several that are planned together.
     pub(crate) other_roots: Option<Arc<dyn OtherRoots>>,
+    /// The contents of the pipes that were read, since a second read would find them empty.
+    pub(crate) pipes: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
 }
 
 impl Project {
@@ -61,6 +64,7 @@ impl Project {
             options: Arc::new(options),
             platform: Arc::new(platform),
             other_roots: None,
+            pipes: Arc::default(),
         })
     }
 

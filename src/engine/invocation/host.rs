@@ -7,7 +7,7 @@ use pravo_model::meta::Dialect;
 use pravo_terraform::{FileKind, Host, Inputs};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 impl Host for Invocation {
     fn command_hints(&self) -> pravo_model::CommandHints {
@@ -43,6 +43,21 @@ impl Host for Invocation {
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        let key = self.provider_dir.join(path);
+        let mut pipes = self.pipes.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(bytes) = pipes.get(&key) {
+            return Ok(bytes.clone());
+        }
+
+        let mut bytes = Vec::new();
+        self.stream(path, limit, &mut |piece| bytes.extend_from_slice(piece))?;
+        if self.kind(path)? == FileKind::Other {
+            pipes.insert(key, bytes.clone());
+        }
+        Ok(bytes)
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {

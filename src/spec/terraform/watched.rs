@@ -87,6 +87,14 @@ impl Host for Watched {
         Ok(())
     }
 
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        let bytes = self.inner.read(path, limit)?;
+        if self.digests().is_some() {
+            self.note(path, "", Sha256::new_with_prefix(&bytes));
+        }
+        Ok(bytes)
+    }
+
     fn kind(&self, path: &str) -> io::Result<FileKind> {
         self.inner.kind(path)
     }
