@@ -213,8 +213,8 @@ impl Command {
         matches!(self, Self::Mcp(_)) || self.format_flags().is_some_and(|it| it.format.is_some())
     }
 
-    /// Returns true if the kind of the root may change while the command runs.
-    pub(crate) fn outlasts_root_kind(&self) -> bool {
+    /// Returns true if the command has to see changes of the root's files while it runs.
+    pub(crate) fn outlasts_inputs(&self) -> bool {
         matches!(self, Self::Adopt(_) | Self::Mcp(_) | Self::View(_))
     }
 }

@@ -49,7 +49,7 @@ impl Context {
 
         let mut options = ProjectOptions::default();
         options.listener = Some(listener(Arc::clone(&interrupts), Arc::clone(&reporter)));
-        options.is_terraform = (!command.outlasts_root_kind()).then_some(global.is_terraform);
+        options.is_terraform = (!command.outlasts_inputs()).then_some(global.is_terraform);
         options.environment = system::variables();
         options.has_targets = global.folder.has_targets;
         options.tags = global.tags.clone();
@@ -69,7 +69,10 @@ impl Context {
         options.busy_interval =
             (!ui.quiet && system::stderr_is_terminal()).then_some(BUSY_INTERVAL);
         options.log_mask = log_mask;
-        let project = Project::open(&global.root, options)?;
+        let mut project = Project::open(&global.root, options)?;
+        if !command.outlasts_inputs() {
+            project = project.for_one_command();
+        }
 
         // The project does not need this. The AWS SDK and credential helpers do: with `-C`, their
         // relative paths start from the root.

@@ -1,6 +1,7 @@
 //! All disk access of a load. Each access can be recorded and repeated later, to check if a load
 //! would find the same.
 
+use pravo_model::InputFiles;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
@@ -51,6 +52,7 @@ pub type Seen = BTreeMap<Question, Answer>;
 /// The disk, optionally recording each access. Clones share the recording.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
+    files: InputFiles,
     watch: Option<Rc<RefCell<Watch>>>,
     given: Option<Rc<Given>>,
     snapshot: Option<Snapshot>,
@@ -82,20 +84,27 @@ struct Watch {
 }
 
 impl Disk {
-    /// Creates a disk that records each access.
-    pub fn watching() -> Self {
+    /// Creates a disk that reads the inputs of a command.
+    pub fn new(files: &InputFiles) -> Self {
         Self {
-            watch: Some(Rc::default()),
+            files: files.clone(),
             ..Self::default()
         }
     }
 
-    /// A disk on which some directories have these files of the language and no other. It does not
-    /// watch.
-    pub fn with_files(given: Given) -> Self {
+    /// Makes it record each access.
+    pub fn watching(self) -> Self {
+        Self {
+            watch: Some(Rc::default()),
+            ..self
+        }
+    }
+
+    /// Gives some directories these files of the language and no other.
+    pub fn with_files(self, given: Given) -> Self {
         Self {
             given: Some(Rc::new(given)),
-            ..Self::default()
+            ..self
         }
     }
 
@@ -140,7 +149,7 @@ impl Disk {
         if let Some(Snapshot(found)) = &self.snapshot {
             return recall(&found.bytes, path);
         }
-        let bytes = std::fs::read(path);
+        let bytes = self.files.read(path);
         self.note(path, Question::Bytes, || digest_of_bytes(&bytes));
         self.keep(path, bytes.as_ref().ok(), |found| &mut found.bytes);
         bytes
@@ -155,7 +164,7 @@ impl Disk {
         if let Some(Snapshot(found)) = &self.snapshot {
             return recall(&found.files, path);
         }
-        let mut names = names(path, false);
+        let mut names = names(&self.files, path, false);
         if let Some(given) = self.given.as_ref().and_then(|given| given.get(path))
             && let Ok(names) = &mut names
         {
@@ -178,7 +187,7 @@ impl Disk {
         if let Some(Snapshot(found)) = &self.snapshot {
             return recall(&found.directories, path);
         }
-        let names = names(path, true);
+        let names = names(&self.files, path, true);
         self.note(path, Question::Directories, || digest_of_names(&names));
         self.keep(path, names.as_ref().ok(), |found| &mut found.directories);
         names
@@ -193,7 +202,7 @@ impl Disk {
         if let Some(Snapshot(found)) = &self.snapshot {
             return found.kinds.get(path).copied();
         }
-        let kind = kind(path);
+        let kind = kind(&self.files, path);
         self.note(path, Question::Kind, || digest_of_kind(kind));
         self.keep(path, kind.as_ref(), |found| &mut found.kinds);
         kind
@@ -226,29 +235,30 @@ impl Disk {
 
 impl Snapshot {
     /// Repeats the accesses of a load. Returns `None` if any result differs.
-    pub fn take(seen: &Seen) -> Option<Self> {
+    pub fn take(files: &InputFiles, seen: &Seen) -> Option<Self> {
         let mut found = Found::default();
-        let is_same = |(question, answer): (&Question, &Answer)| found.ask(question) == *answer;
+        let is_same =
+            |(question, answer): (&Question, &Answer)| found.ask(files, question) == *answer;
         seen.iter().all(is_same).then(|| Self(Arc::new(found)))
     }
 }
 
 impl Found {
     /// Repeats one access and stores its result. Returns the digest.
-    fn ask(&mut self, question: &Question) -> Answer {
+    fn ask(&mut self, files: &InputFiles, question: &Question) -> Answer {
         fn keep<T>(table: &mut HashMap<PathBuf, T>, path: &str, answer: Option<T>) {
             table.extend(answer.map(|answer| (path.into(), answer)));
         }
         match question {
             Question::Bytes(path) => {
-                let bytes = std::fs::read(path);
+                let bytes = files.read(Path::new(path));
                 let digest = digest_of_bytes(&bytes);
                 keep(&mut self.bytes, path, bytes.ok());
                 digest
             }
             Question::Files(path) | Question::Directories(path) => {
                 let directories = matches!(question, Question::Directories(_));
-                let names = names(Path::new(path), directories);
+                let names = names(files, Path::new(path), directories);
                 let digest = digest_of_names(&names);
                 let table = if directories {
                     &mut self.directories
@@ -259,7 +269,7 @@ impl Found {
                 digest
             }
             Question::Kind(path) => {
-                let kind = kind(Path::new(path));
+                let kind = kind(files, Path::new(path));
                 keep(&mut self.kinds, path, kind);
                 digest_of_kind(kind)
             }
@@ -272,8 +282,8 @@ fn recall<T: Clone>(table: &HashMap<PathBuf, T>, path: &Path) -> io::Result<T> {
     found.ok_or_else(|| io::ErrorKind::NotFound.into())
 }
 
-fn kind(path: &Path) -> Option<Kind> {
-    let found = std::fs::metadata(path).ok()?;
+fn kind(files: &InputFiles, path: &Path) -> Option<Kind> {
+    let found = files.file_type(path).ok()?;
     Some(if found.is_dir() {
         Kind::Directory
     } else {
@@ -281,16 +291,13 @@ fn kind(path: &Path) -> Option<Kind> {
     })
 }
 
-fn names(path: &Path, directories: bool) -> io::Result<Names> {
+fn names(files: &InputFiles, path: &Path, directories: bool) -> io::Result<Names> {
     let mut names = Names::default();
-    for entry in std::fs::read_dir(path)? {
-        let entry = entry?;
-        let kind = entry.file_type()?;
-        let is_directory = kind.is_dir() || kind.is_symlink() && entry.path().is_dir();
-        if is_directory != directories {
+    for entry in files.entries(path)? {
+        if entry.is_directory != directories {
             continue;
         }
-        match entry.file_name().into_string() {
+        match entry.name.into_string() {
             Ok(name) => names.known.push(name),
             Err(name) => names.odd.push(odd_name(name.as_encoded_bytes())),
         }
@@ -344,7 +351,7 @@ fn digest_of_kind(kind: Option<Kind>) -> Answer {
 mod tests {
     //! The same answer as long as nothing changes.
 
-    use super::{Disk, Kind, Names, Snapshot};
+    use super::{Disk, InputFiles, Kind, Names, Snapshot};
 
     #[test]
     fn given_files_stand_in_for_those_of_their_directory() {
@@ -354,7 +361,7 @@ mod tests {
             std::fs::write(at(name), "disk").unwrap();
         }
         let given = [("a.cue".to_owned(), b"given".to_vec())].into();
-        let disk = Disk::with_files([(directory.path().to_owned(), given)].into());
+        let disk = Disk::default().with_files([(directory.path().to_owned(), given)].into());
         assert_eq!(
             disk.files(directory.path()).unwrap().known,
             ["a.cue", "c.json"]
@@ -371,7 +378,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
         std::fs::write(at("a"), "1").unwrap();
-        let disk = Disk::watching();
+        let disk = Disk::default().watching();
         assert_eq!(disk.bytes(at("a")).unwrap(), b"1");
         assert!(disk.bytes(at("b")).is_err());
         assert_eq!(disk.files(directory.path()).unwrap().known, ["a"]);
@@ -386,10 +393,12 @@ mod tests {
             let alone = seen
                 .iter()
                 .map(|(question, answer)| [(question.clone(), *answer)].into());
-            alone.filter(|seen| Snapshot::take(seen).is_none()).count()
+            alone
+                .filter(|seen| Snapshot::take(&InputFiles::default(), seen).is_none())
+                .count()
         };
         assert_eq!((seen.len(), changed()), (6, 0));
-        let then = Disk::of(&Snapshot::take(&seen).unwrap());
+        let then = Disk::of(&Snapshot::take(&InputFiles::default(), &seen).unwrap());
         let kept = Disk::of(&disk.snapshot().unwrap());
         std::fs::write(at("a"), "2").unwrap();
         assert_eq!(changed(), 1);

@@ -8,6 +8,7 @@ use crate::path;
 use crate::text::decode;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::syntax::literal::unquote_string;
+use pravo_model::InputFiles;
 use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -120,8 +121,8 @@ const ADDED: [&str; 4] = [".txt", ".text", ".rtf", ".md"];
 ///
 /// # Errors
 /// Fails if the directory can't be read.
-pub fn misnamed(directory: &Path) -> io::Result<Vec<String>> {
-    let mut names = Disk::default().files(directory)?.known;
+pub fn misnamed(files: &InputFiles, directory: &Path) -> io::Result<Vec<String>> {
+    let mut names = Disk::new(files).files(directory)?.known;
     names.retain(|name| is_misnamed(name));
     Ok(names)
 }

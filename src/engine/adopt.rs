@@ -76,7 +76,7 @@ impl Project {
     /// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
     /// that Terraform would not. The translation is then left in `adopt.rejected`.
     pub fn adopt(&self, options: &AdoptOptions) -> Result<Adoption, Error> {
-        let project = self.with_options(|own| {
+        let project = self.for_writing_inputs().with_options(|own| {
             own.workspace = options.workspace.clone().or(own.workspace.take());
         });
         let context = &Context::begin(&project);

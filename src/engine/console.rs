@@ -23,7 +23,7 @@ impl Project {
     /// Fails if the files of Terraform are wrong.
     pub fn console(&self) -> Result<Console, Error> {
         let project = self.clone();
-        if pravo_spec::root_package(self.root()).is_some() {
+        if pravo_spec::root_package(self.files(), self.root()).is_some() {
             return Ok(Console {
                 project,
                 folder: None,

@@ -13,19 +13,19 @@ mod state_id;
 pub(crate) use files::write;
 
 use crate::error::Error;
+use crate::inputs::CommandInputs;
 use crate::platform::git::{Git, History, Snapshot};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use pravo_actors::Ancestry;
-use pravo_model::transaction::Commit;
 use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, Syntax, Time};
 use pravo_plan::saved::TerraformInputs;
 use pravo_store::{Locker, State, SystemProcesses};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
-/// One call of the library. Its clones share the clock, the commit and the warnings.
+/// One call of the library. Its clones share the clock, the inputs and the warnings.
 #[derive(Clone)]
 pub(crate) struct Invocation {
     /// The absolute path of the root.
@@ -36,7 +36,8 @@ pub(crate) struct Invocation {
     typed_root: Option<String>,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
-    pipes: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
+    /// All that the command has read of the checkout.
+    pub(crate) command_inputs: Arc<CommandInputs>,
     pub(crate) syntax: Syntax,
     /// The tags of the project, or of the saved plan that is applied.
     pub(crate) tags: Vec<String>,
@@ -49,8 +50,6 @@ pub(crate) struct Invocation {
     pub(crate) began: Time,
     /// The clock, which follows that of a bucket.
     pub(crate) machine: Arc<Machine>,
-    /// The git commit of the root, once it was asked for.
-    commit: Arc<OnceLock<Option<Commit>>>,
     /// The value of `-sequence`.
     sequence: Option<u64>,
     /// The id of the stored plan that the operation applies.
@@ -63,6 +62,7 @@ pub(crate) struct Invocation {
 
 impl Invocation {
     pub(crate) fn new(project: &Project, sequence: Option<u64>) -> Self {
+        let project = &project.for_one_command();
         let machine = Machine::default();
 
         Self {
@@ -71,7 +71,7 @@ impl Invocation {
             typed_root: project.typed_root.clone(),
             options: Arc::clone(&project.options),
             platform: Arc::clone(&project.platform),
-            pipes: Arc::clone(&project.pipes),
+            command_inputs: project.command_inputs(),
             syntax: if project.is_terraform() {
                 Syntax::Terraform
             } else {
@@ -83,7 +83,6 @@ impl Invocation {
             snapshot: None,
             began: machine.now(),
             machine: Arc::new(machine),
-            commit: Arc::default(),
             sequence,
             stored_plan: None,
             warned: Arc::default(),
@@ -131,7 +130,7 @@ impl Invocation {
     pub(crate) fn holder(&self) -> Holder {
         let option_or_variable =
             |option: &Option<String>, name| option.clone().or_else(|| self.platform.variable(name));
-        let commit = self.commit.get_or_init(|| {
+        let commit = self.command_inputs.commit(&self.root, || {
             platform::git::commit(&self.root, self.tracked_files(), &self.platform)
         });
 
@@ -143,7 +142,7 @@ impl Invocation {
             command: self.options.command.clone(),
             actor: option_or_variable(&self.options.actor, "PRAVO_ACTOR"),
             reason: option_or_variable(&self.options.reason, "PRAVO_REASON"),
-            commit: commit.clone(),
+            commit,
             sequence: self.sequence,
             plan: self.stored_plan.clone(),
         }
@@ -151,7 +150,12 @@ impl Invocation {
 
     /// Returns the history of the root's repository.
     pub(crate) fn ancestry(&self) -> Arc<dyn Ancestry> {
-        Arc::new(History::new(Git::new(&self.root, &self.platform)))
+        Arc::new(History::new(self.git()))
+    }
+
+    /// Returns git in the directory of the root.
+    pub(crate) fn git(&self) -> Git {
+        Git::new(&self.root, &self.platform, self.files())
     }
 
     /// Returns the locker of this command for a state.

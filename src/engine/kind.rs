@@ -64,9 +64,10 @@ impl Project {
     /// # Errors
     /// Fails if a provider can't be installed or a file can't be written.
     pub fn init_with_report(&self, arguments: &InitOptions) -> Result<InitReport, Error> {
-        let context = &Context::begin(self);
+        let project = &self.for_writing_inputs();
+        let context = &Context::begin(project);
         let report = context.kind.init(context, arguments);
-        folder::init::publish_moved(self, context);
+        folder::init::publish_moved(project, context);
         report
     }
 

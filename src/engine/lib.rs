@@ -18,6 +18,7 @@ mod error;
 mod eval;
 mod import;
 mod init;
+mod inputs;
 mod invocation;
 pub mod keys;
 mod kind;

@@ -1,6 +1,5 @@
 //! The roots that are planned together with a root, and the outputs that they plan.
 
-use crate::platform::git::MergeBases;
 use pravo_model::Data;
 use pravo_plan::ChangedOutput;
 use std::collections::BTreeMap;
@@ -16,9 +15,6 @@ pub(crate) trait OtherRoots: Send + Sync {
 
     /// Returns true if this root has been given any planned output.
     fn has_given_changes(&self) -> bool;
-
-    /// Returns the bases of branches, which the roots share.
-    fn bases(&self) -> &MergeBases;
 }
 
 /// The changes that a root plans to its outputs. With the default, readers get the recorded ones.

@@ -52,7 +52,8 @@ impl Project {
             unattended: false,
             ..options.clone()
         };
-        self.plan_after(&options, EarlierRounds::default())
+        self.for_one_command()
+            .plan_after(&options, EarlierRounds::default())
     }
 
     /// Makes a plan that does not repeat the changes that the command has made.
@@ -422,7 +423,7 @@ fn start_and_plan(
     let mut document = PlanDocument::new(SavedPlanData::new(plan, run.inputs.clone()));
     context.keep_outputs_read(&mut document.saved.inputs);
     document.saved.before_drift = run.objects_before_drift(document.plan())?;
-    let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();
+    let misnamed = pravo_spec::misnamed(context.files(), &context.root).unwrap_or_default();
     document.saved.notices = misnamed.iter().map(|it| misnamed_warning(it)).collect();
     document.lists_skipped = options.include_skipped;
     Ok((run, document))

@@ -69,7 +69,8 @@ impl PlanFile {
     /// # Errors
     /// Fails if the file is not a saved plan.
     pub(crate) fn read(&self, context: &Context) -> Result<SavedPlanData, Error> {
-        let bytes = fs::read(&self.absolute).map_err(|error| match error.kind() {
+        let read = context.files().live().read(&self.absolute);
+        let bytes = read.map_err(|error| match error.kind() {
             io::ErrorKind::NotFound if self.given.is_relative() => {
                 "does not exist in the root".to_owned()
             }

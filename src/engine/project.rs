@@ -3,8 +3,9 @@
 //! Each front end opens one [`Project`]. Its operations are in the files that are named after them,
 //! such as `plan.rs` and `drift.rs`.
 //!
-//! A project holds nothing that it has read, and no lock or process. That is why it never goes out
-//! of date, and why threads can share it.
+//! A project holds no lock or process, and of what it has read only the contents of pipes. That is
+//! why it never goes out of date, and why threads can share it. An operation of several steps takes
+//! [`Project::for_one_command`] first, and so does the command line.
 //!
 //! Read next: `invocation.rs`, `storage.rs` and `context.rs` are the stages of an operation.
 
@@ -13,12 +14,13 @@ mod options;
 pub use options::{Listener, ProjectOptions};
 
 use crate::error::Error;
+use crate::inputs::CommandInputs;
 use crate::other_roots::OtherRoots;
 use crate::platform::{self, Platform};
-use std::collections::BTreeMap;
+use pravo_model::InputFiles;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// A directory with a specification, and the state that it names.
 ///
@@ -36,8 +38,10 @@ pub struct Project {
     pub(crate) platform: Arc<Platform>,
     /// The other roots, if this is one of several that are planned together.
     pub(crate) other_roots: Option<Arc<dyn OtherRoots>>,
-    /// The contents of the pipes that were read, since a second read would find them empty.
-    pub(crate) pipes: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
+    /// The disk, which remembers only pipes.
+    pub(crate) disk: InputFiles,
+    /// The inputs that all operations share, if the project is open for one command.
+    pub(crate) inputs: Option<Arc<CommandInputs>>,
 }
 
 impl Project {
@@ -64,7 +68,8 @@ impl Project {
             options: Arc::new(options),
             platform: Arc::new(platform),
             other_roots: None,
-            pipes: Arc::default(),
+            disk: InputFiles::default(),
+            inputs: None,
         })
     }
 
@@ -75,17 +80,45 @@ impl Project {
         project
     }
 
+    /// Returns the same project for one command, whose operations together read each input once.
+    #[doc(hidden)]
+    pub fn for_one_command(&self) -> Self {
+        self.with_inputs(self.command_inputs())
+    }
+
+    /// Returns the same project for a command that installs or writes inputs, and then reads them.
+    pub(crate) fn for_writing_inputs(&self) -> Self {
+        self.with_inputs(Arc::new(CommandInputs::new(self.disk.live())))
+    }
+
+    pub(crate) fn with_inputs(&self, inputs: Arc<CommandInputs>) -> Self {
+        Self {
+            inputs: Some(inputs),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the inputs of the command, or new ones if each operation is a command of its own.
+    pub(crate) fn command_inputs(&self) -> Arc<CommandInputs> {
+        let of_operation = || Arc::new(CommandInputs::new(self.disk.frozen()));
+        self.inputs.clone().unwrap_or_else(of_operation)
+    }
+
+    pub(crate) fn files(&self) -> &InputFiles {
+        self.inputs.as_ref().map_or(&self.disk, |it| &it.files)
+    }
+
     /// Returns true if the root is a Terraform folder, and not CUE.
     pub fn is_terraform(&self) -> bool {
         self.options
             .is_terraform
-            .unwrap_or_else(|| pravo_spec::terraform::is_folder(&self.root))
+            .unwrap_or_else(|| pravo_spec::terraform::is_folder(self.files(), &self.root))
     }
 
     /// Returns true if the root has a `.cue` file that is part of a specification. A directory
     /// without any configuration is neither this nor a Terraform folder.
     pub fn is_cue(&self) -> bool {
-        pravo_spec::terraform::has_cue_file(&self.root)
+        pravo_spec::terraform::has_cue_file(self.files(), &self.root)
     }
 
     /// Returns the files in the root that look like CUE but are not read, such as `main.cue.txt`.
@@ -93,7 +126,7 @@ impl Project {
     /// # Errors
     /// Fails if the directory can't be read.
     pub fn misnamed_files(&self) -> Result<Vec<String>, Error> {
-        pravo_spec::misnamed(&self.root)
+        pravo_spec::misnamed(self.files(), &self.root)
             .map_err(|error| Error::failed(format!("cannot read {}: {error}", self.root.display())))
     }
 

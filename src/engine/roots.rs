@@ -198,7 +198,7 @@ impl Member {
     fn linked(&self, connection: &Arc<RootConnection>) -> Project {
         Project {
             other_roots: Some(connection.clone()),
-            ..self.project.clone()
+            ..self.project.with_inputs(connection.inputs())
         }
     }
 

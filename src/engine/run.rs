@@ -740,9 +740,11 @@ pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Err
     }
 
     // A caller may take any directory for a folder, and an empty one would plan to destroy all.
-    if context.is_folder() && !pravo_spec::terraform::has_configuration_file(&context.root) {
+    if context.is_folder()
+        && !pravo_spec::terraform::has_configuration_file(context.files(), &context.root)
+    {
         // A directory that can't be read only looks empty, and must not get the advice to destroy.
-        if let Err(error) = std::fs::read_dir(&context.root) {
+        if let Err(error) = context.files().entries(&context.root) {
             return Err(Error::failed(format!(
                 "cannot read {}: {error}",
                 context.root.display()

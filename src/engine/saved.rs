@@ -49,6 +49,7 @@ fn apply(
     options: &ApplyOptions,
     show: &dyn Fn(&PlanDocument),
 ) -> Result<Applied, Error> {
+    let project = &project.for_one_command();
     let context = &Context::begin_job(project, options.sequence);
     let mut request = Request {
         options: options.clone(),
@@ -74,7 +75,7 @@ fn apply(
             if limit::applies_to(&saved, options) {
                 limit::run(project, context, &file, saved, &request, show)
             } else {
-                // A pipe can be read only once, and a file may have changed before a retry.
+                // Another apply may mark its progress in the file before a retry.
                 let first = Cell::new(Some(saved));
                 retry(&|request| {
                     let saved = first.take().map_or_else(

@@ -150,7 +150,11 @@ impl<'a> Installer<'a> {
                 && !value.is_empty()
                 && value != "0"
         });
-        let before = Lock::read(&options.plugins.root, options.plugins.lock_file)?;
+        let before = Lock::read(
+            &options.plugins.files.live(),
+            &options.plugins.root,
+            options.plugins.lock_file,
+        )?;
         Ok(Self {
             // What lies there counts as installed only once its checksum is known to fit.
             terraform_plugins: options.plugins.terraform_plugins.take(),

@@ -20,6 +20,7 @@ pub use bucket::{Buckets, Receiver};
 use crate::error::InstallError;
 use crate::{Event, Installer};
 use pravo_model::CommandHints;
+use pravo_model::InputFiles;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -110,11 +111,15 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if one of the two files is damaged.
-    pub fn read(root: &Path, data_directory: &str) -> Result<Self, InstallError> {
+    pub fn read(
+        files: &InputFiles,
+        root: &Path,
+        data_directory: &str,
+    ) -> Result<Self, InstallError> {
         let directory = format!("{data_directory}/modules");
         Ok(Self {
-            manifest: read_json(&root.join(&directory).join("modules.json"))?,
-            lock: read_json(&root.join(LOCK_FILE))?,
+            manifest: read_json(files, &root.join(&directory).join("modules.json"))?,
+            lock: read_json(files, &root.join(LOCK_FILE))?,
             root: root.to_owned(),
             directory,
             used: BTreeSet::new(),
@@ -375,8 +380,11 @@ fn not_as_locked(what: &str, command_hints: &CommandHints) -> String {
     )
 }
 
-fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, InstallError> {
-    match fs::read_to_string(path) {
+fn read_json<T: DeserializeOwned + Default>(
+    files: &InputFiles,
+    path: &Path,
+) -> Result<T, InstallError> {
+    match files.read_to_string(path) {
         Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
             InstallError::Invalid(format!("{} is damaged: {error}", path.display()))
         }),

@@ -10,6 +10,7 @@
 //!   state. [`Holder`] says who took a lock or ran a transaction.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
+//! - [`InputFiles`] lets a command read each of its inputs once.
 //! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
 
 pub mod address;
@@ -24,6 +25,7 @@ pub mod family;
 pub mod file_path;
 pub mod hash;
 pub mod holder;
+pub mod input_files;
 pub mod json;
 pub mod lock;
 pub mod meta;
@@ -53,6 +55,7 @@ pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
 pub use event::{CallEvent, Event, Operation};
 pub use family::LockFamilies;
 pub use holder::{Holder, HostId, LeaseStatus, ProcessStatus, TransactionId};
+pub use input_files::InputFiles;
 pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
 pub use newest::NewestJobMark;

@@ -47,6 +47,8 @@ pub struct Options {
     /// In a Terraform folder, the directory in which Terraform keeps the plugins. A pipeline may
     /// hand on only that one.
     pub terraform_plugins: Option<PathBuf>,
+    /// The input files of the command.
+    pub files: pravo_model::InputFiles,
     /// The file that locks the providers.
     pub lock_file: LockFile,
     /// The directory in which the checksums of packages are cached.
@@ -229,7 +231,7 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
     if let Some(located) = given(&source, &config, options)? {
         return Ok(located);
     }
-    let lock = Lock::read(&options.root, options.lock_file)?;
+    let lock = Lock::read(&options.files, &options.root, options.lock_file)?;
     let mut looked = Vec::new();
     let found = match lock.get(&source) {
         Some(locked) if !wanted.allows_locked(&locked.version) => {

@@ -3,6 +3,7 @@
 
 use crate::find::hcl;
 use crate::{Constraint, FindError, Source, Version};
+use pravo_model::InputFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
@@ -83,17 +84,17 @@ impl Lock {
     ///
     /// # Errors
     /// Fails if the file is unreadable or invalid.
-    pub fn read(root: &Path, file: LockFile) -> Result<Self, FindError> {
+    pub fn read(files: &InputFiles, root: &Path, file: LockFile) -> Result<Self, FindError> {
         let wrong = |problem| FindError::Lock {
             file: Path::new(".").join(file.name()),
             problem,
         };
-        match std::fs::read_to_string(root.join(file.name())) {
+        match files.read_to_string(&root.join(file.name())) {
             Ok(text) => Self::parse(text.trim_start_matches('\u{feff}')).map_err(wrong),
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 Err(wrong(error.to_string()))
             }
-            Err(_) if file == LockFile::Shared => Self::read(root, LockFile::Own),
+            Err(_) if file == LockFile::Shared => Self::read(files, root, LockFile::Own),
             Err(_) => Ok(Self::default()),
         }
     }

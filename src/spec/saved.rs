@@ -95,7 +95,7 @@ impl CachedConfig {
             .and_then(|cache| cache.read::<Saved>(&options));
         let mut this = Self::empty(options, cache);
         if let Some((seen, digests, declared)) = saved
-            && let Some(files) = Snapshot::take(&seen)
+            && let Some(files) = Snapshot::take(&this.options.files, &seen)
             && this.options.environment.gives(&declared.answers)
         {
             this.options
@@ -145,7 +145,10 @@ impl CachedConfig {
             return crate::load(&self.options);
         }
 
-        let disk = self.files.as_ref().map_or_else(Disk::watching, Disk::of);
+        let disk = match &self.files {
+            Some(files) => Disk::of(files),
+            None => self.options.disk().watching(),
+        };
         let mut specification = Specification::load_from(&disk, &self.options)?;
         if self.files.is_none() {
             self.seen = disk.seen();

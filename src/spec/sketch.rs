@@ -6,7 +6,7 @@ use crate::cue::modules;
 use crate::settings::{LoadScope, without_comments, words};
 use crate::terraform::CUE_FILE;
 use crate::{LoadOptions, SpecErrors, Specification};
-use pravo_cue_load::{Disk, decode};
+use pravo_cue_load::decode;
 use pravo_terraform::{Host, Inputs, MAX_BYTES};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -36,7 +36,7 @@ impl Sketch {
     /// Fails if the directory can't be read.
     pub fn of_folder(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, SpecErrors> {
         let root = PathBuf::from(host.root());
-        let settings = code(&host.read(CUE_FILE, MAX_BYTES).unwrap_or_default());
+        let settings = code(&host.read_input(CUE_FILE, MAX_BYTES).unwrap_or_default());
         let names_state =
             may_set_state(&settings) || crate::terraform::may_name_state(&*host, &inputs.workspace);
         let folder = pravo_terraform::Sketch::read(host, inputs)?;
@@ -65,7 +65,7 @@ impl Sketch {
 
         let mut own_code = String::new();
         let cache = options.modules.as_deref();
-        let imports = pravo_cue_load::survey(&Disk::default(), &options.root, cache, &mut |file| {
+        let imports = pravo_cue_load::survey(&options.disk(), &options.root, cache, &mut |file| {
             let text = code(file.bytes);
             if file.is_imported {
                 sketch.uses.insert(file.directory.to_owned());

@@ -27,6 +27,7 @@ use crate::{
     SensitiveInputs, SpecErrors,
 };
 use flow::{ConfigSecrets, add_scalars};
+use pravo_model::InputFiles;
 use pravo_model::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 use pravo_terraform::{
     Configuration, Evaluation, Host, Inputs, Installation, is_configuration_file,
@@ -85,34 +86,33 @@ pub struct Folder {
 
 /// Returns true if a root is in Terraform's language. A root with a `.cue` file is in CUE, since an
 /// adopted folder keeps its `.tf` files.
-pub fn is_folder(root: &Path) -> bool {
-    let names = file_names(root);
+pub fn is_folder(files: &InputFiles, root: &Path) -> bool {
+    let names = file_names(files, root);
     !names.iter().any(|name| is_cue_file(name)) && names.iter().any(|it| is_configuration_file(it))
 }
 
 /// Returns true if a directory has a file in Terraform's language.
-pub fn has_configuration_file(root: &Path) -> bool {
-    file_names(root)
+pub fn has_configuration_file(files: &InputFiles, root: &Path) -> bool {
+    file_names(files, root)
         .iter()
         .any(|name| is_configuration_file(name))
 }
 
 /// Returns true if a directory has a file that makes it a root in CUE.
-pub fn has_cue_file(root: &Path) -> bool {
-    file_names(root).iter().any(|name| is_cue_file(name))
+pub fn has_cue_file(files: &InputFiles, root: &Path) -> bool {
+    file_names(files, root).iter().any(|name| is_cue_file(name))
 }
 
 /// Returns a `.cue` file that keeps a root with `.tf` files from being a folder.
-pub fn hiding_file(root: &Path) -> Option<String> {
-    let names = file_names(root);
+pub fn hiding_file(files: &InputFiles, root: &Path) -> Option<String> {
+    let names = file_names(files, root);
     let has_configuration = names.iter().any(|name| is_configuration_file(name));
     let hiding = names.into_iter().filter(|name| is_cue_file(name));
     hiding.min().filter(|_| has_configuration)
 }
 
-fn file_names(root: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(root).into_iter().flatten().flatten();
-    Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()))
+fn file_names(files: &InputFiles, root: &Path) -> Vec<String> {
+    files.names(root).unwrap_or_default()
 }
 
 fn is_cue_file(name: &str) -> bool {

@@ -335,7 +335,10 @@ impl Configuration {
         let call = format!("{function}(");
         let mut files = self.modules.iter().flat_map(|it| &it.text.files);
         files.any(|path| {
-            let bytes = self.host.read(path, crate::MAX_BYTES).unwrap_or_default();
+            let bytes = self
+                .host
+                .read_input(path, crate::MAX_BYTES)
+                .unwrap_or_default();
             String::from_utf8_lossy(&bytes).contains(&call)
         })
     }

@@ -21,6 +21,9 @@ pub enum FileKind {
 
 /// Gives access to files, the environment, the clock and randomness. A relative path starts from
 /// the root.
+///
+/// The *inputs* are the configuration, the variable files and the settings. They stay the same for
+/// a whole command. The files that functions read are no inputs, since an apply may write them.
 pub trait Host: Send + Sync {
     /// Returns the absolute path of the root.
     fn root(&self) -> String;
@@ -54,13 +57,29 @@ pub trait Host: Send + Sync {
         Ok(bytes)
     }
 
+    /// Like [`Host::read`], for an input.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read.
+    fn read_input(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        self.read(path, limit)
+    }
+
     /// Returns what a path leads to.
     ///
     /// # Errors
     /// Fails if that can't be found out.
     fn kind(&self, path: &str) -> io::Result<FileKind>;
 
-    /// Returns the target of a path that is a symbolic link.
+    /// Like [`Host::kind`], for an input.
+    ///
+    /// # Errors
+    /// Fails if that can't be found out.
+    fn kind_of_input(&self, path: &str) -> io::Result<FileKind> {
+        self.kind(path)
+    }
+
+    /// Returns the target of a symbolic link on the way to an input.
     fn link_target(&self, _path: &str) -> Option<String> {
         None
     }
@@ -70,6 +89,14 @@ pub trait Host: Send + Sync {
     /// # Errors
     /// Fails if the directory can't be read.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
+
+    /// Like [`Host::list`], for a directory of inputs.
+    ///
+    /// # Errors
+    /// Fails if the directory can't be read.
+    fn list_inputs(&self, directory: &str) -> io::Result<Vec<String>> {
+        self.list(directory)
+    }
 
     /// Notes a file that `fileexists` or `fileset` has found, since a result depends on its
     /// name.

@@ -61,7 +61,7 @@ impl Suite {
     /// Returns the first mistake of each file that has one.
     pub fn files(&self, directory: &str) -> Result<Vec<Arc<TestFile>>, Vec<Diagnostic>> {
         let mut paths = self.paths_in(".")?;
-        if !matches!(self.host.kind(directory), Ok(FileKind::Absent)) {
+        if !matches!(self.host.kind_of_input(directory), Ok(FileKind::Absent)) {
             paths.extend(self.paths_in(directory)?);
         }
         paths.sort();

@@ -40,16 +40,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     };
 
     let job = TrunkJob::new(arguments.sequence, || {
-        // A pipe can be read only once.
-        let is_pipe = |it: &&PlanRef| match it {
-            PlanRef::File(path) => !project.root().join(path).is_file(),
-            _ => false,
-        };
-        let saved = plan
-            .as_ref()
-            .filter(|it| !is_pipe(it))
-            .map(|it| it.read(project))
-            .transpose()?;
+        let saved = plan.as_ref().map(|it| it.read(project)).transpose()?;
         let of_plan = saved.map_or(ApplyExtent::Whole, |it| {
             ApplyExtent::of_plan(it.as_document())
         });

@@ -6,7 +6,6 @@
 use super::upstream::{LACKS_TYPE, name_of};
 use super::{Context, UpstreamState};
 use crate::other_roots::{NextOutput, PendingOutputs};
-use crate::platform::git::MergeBases;
 use crate::storage::RemoteStateError;
 use pravo_model::json::type_to_json;
 use pravo_model::{Data, PublishedOutputs};
@@ -51,11 +50,6 @@ impl Context {
 
     pub(crate) fn is_one_of_many_roots(&self) -> bool {
         self.other_roots.is_some()
-    }
-
-    /// Returns the bases of branches that the roots of this command share.
-    pub(crate) fn shared_bases(&self) -> Option<&MergeBases> {
-        Some(self.other_roots.as_ref()?.bases())
     }
 
     /// Returns the planned outputs that a read names.

@@ -98,7 +98,7 @@ impl Context {
 
     /// Loads a part of a specification that does not load as a whole.
     pub(crate) fn load_part(&self, part: LoadScope, broken: Error) -> Result<Specification, Error> {
-        if root_package(&self.root).is_none() {
+        if root_package(self.files(), &self.root).is_none() {
             return Err(broken);
         }
 
@@ -129,6 +129,7 @@ impl Context {
     pub(crate) fn load_options(&self) -> LoadOptions {
         LoadOptions {
             root: self.locate(self.root.clone()),
+            files: self.files().clone(),
             tags: self.tags.clone(),
             variables: self.system.clone(),
             modules: self.platform.module_cache_dir(),

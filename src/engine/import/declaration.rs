@@ -64,7 +64,7 @@ pub(super) fn write(
     config: &Data,
 ) -> Result<(), Error> {
     let (config, unset) = UnsetValues::split_off(schema, config);
-    let package = pravo_spec::root_package(&context.root).unwrap_or_default();
+    let package = pravo_spec::root_package(context.files(), &context.root).unwrap_or_default();
     let text = format!(
         "package {package}\n\n{}{} {}\n",
         unset.comments("//"),
@@ -85,8 +85,10 @@ pub(super) fn write(
 
 /// Writes a file that must not exist yet.
 pub(super) fn create(context: &Context, file: &Path, text: &str) -> Result<(), String> {
-    File::create_new(context.root.join(file))
+    let path = context.root.join(file);
+    File::create_new(&path)
         .and_then(|mut it| it.write_all(text.as_bytes()))
+        .map(|()| context.files().note_written(&path, text.as_bytes()))
         .map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => super::taken(file),
             _ => format!("{}: {error}", file.display()),

@@ -2,13 +2,18 @@
 
 use super::Invocation;
 use crate::error::Error;
-use pravo_model::Syntax;
+use pravo_model::{InputFiles, Syntax};
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 impl Invocation {
+    /// Returns the input files of the command, which stay as they were first read.
+    pub(crate) fn files(&self) -> &InputFiles {
+        &self.command_inputs.files
+    }
+
     /// Returns the directory in which `init` keeps the schemas of providers.
     pub(crate) fn schema_directory(&self) -> PathBuf {
         match self.syntax {
@@ -47,7 +52,9 @@ impl Invocation {
     /// Reads a text file that the user has named.
     pub(crate) fn read_text(&self, path: &Path) -> Result<String, Error> {
         let shown = path.display();
-        let bytes = fs::read(self.root.join(path))
+        let bytes = self
+            .files()
+            .read(&self.root.join(path))
             .map_err(|error| format!("cannot read {shown}: {error}"))?;
         let decoded = pravo_spec::decode(bytes);
         match decoded.bad {
@@ -56,16 +63,37 @@ impl Invocation {
         }
     }
 
-    /// Reads a file of the root that need not exist.
+    /// Reads an input in the root that need not exist.
+    pub(crate) fn read_input(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
+        if_present(self.files().read(&self.provider_dir.join(path)), path)
+    }
+
+    /// Reads the present content of a file that need not exist, and that other commands write.
     pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
-        match fs::read(self.provider_dir.join(path)) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(pravo_store::Error::Io {
-                what: format!("read {path}"),
-                source,
-            }),
-        }
+        let files = self.files().live();
+        if_present(files.read(&self.provider_dir.join(path)), path)
+    }
+
+    /// Writes an input in the root, which the rest of the command then finds.
+    pub(crate) fn write_input(&self, path: &str, bytes: &[u8], mode: u32) -> Result<(), Error> {
+        let path = self.root.join(path);
+        write(&path, bytes, mode)?;
+        self.files().note_written(&path, bytes);
+        Ok(())
+    }
+}
+
+fn if_present(
+    read: io::Result<Vec<u8>>,
+    path: &str,
+) -> Result<Option<Vec<u8>>, pravo_store::Error> {
+    match read {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(source) => Err(pravo_store::Error::Io {
+            what: format!("read {path}"),
+            source,
+        }),
     }
 }
 

@@ -7,7 +7,8 @@ use pravo_model::meta::Dialect;
 use pravo_terraform::{FileKind, Host, Inputs};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
-use std::sync::{Arc, PoisonError};
+use std::path::PathBuf;
+use std::sync::Arc;
 
 impl Host for Invocation {
     fn command_hints(&self) -> pravo_model::CommandHints {
@@ -31,7 +32,7 @@ impl Host for Invocation {
     }
 
     fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {
-        let file = fs::File::open(self.locate(self.provider_dir.join(path)))?;
+        let file = fs::File::open(self.place_of(path))?;
         let mut file = file.take((limit as u64).saturating_add(1));
 
         let mut buffer = vec![0; 64 << 10];
@@ -45,45 +46,33 @@ impl Host for Invocation {
         }
     }
 
-    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
-        let key = self.provider_dir.join(path);
-        let mut pipes = self.pipes.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(bytes) = pipes.get(&key) {
-            return Ok(bytes.clone());
-        }
-
-        let mut bytes = Vec::new();
-        self.stream(path, limit, &mut |piece| bytes.extend_from_slice(piece))?;
-        if self.kind(path)? == FileKind::Other {
-            pipes.insert(key, bytes.clone());
-        }
-        Ok(bytes)
+    fn read_input(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        self.files().read_up_to(&self.place_of(path), limit)
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {
-        match fs::metadata(self.locate(self.provider_dir.join(path))) {
-            Ok(found) if found.is_file() => Ok(FileKind::File),
-            Ok(found) if found.is_dir() => Ok(FileKind::Directory),
-            Ok(_) => Ok(FileKind::Other),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(FileKind::Absent),
-            Err(error) => Err(error),
-        }
+        kind_of(fs::metadata(self.place_of(path)).map(|it| it.file_type()))
+    }
+
+    fn kind_of_input(&self, path: &str) -> io::Result<FileKind> {
+        kind_of(self.files().file_type(&self.place_of(path)))
     }
 
     fn link_target(&self, path: &str) -> Option<String> {
         let path = self.provider_dir.join(path);
         let target = match &self.snapshot {
             Some(snapshot) => snapshot.link_target(&path),
-            None => fs::read_link(path).ok(),
+            None => self.files().link_target(&path),
         };
         Some(target?.to_string_lossy().into_owned())
     }
 
+    fn list_inputs(&self, directory: &str) -> io::Result<Vec<String>> {
+        self.files().names(&self.place_of(directory))
+    }
+
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        let entries = fs::read_dir(self.locate(self.provider_dir.join(directory)))?;
-        entries
-            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
-            .collect()
+        self.files().live().names(&self.place_of(directory))
     }
 
     fn variable(&self, name: &str) -> Option<String> {
@@ -99,7 +88,22 @@ impl Host for Invocation {
     }
 }
 
+fn kind_of(found: io::Result<fs::FileType>) -> io::Result<FileKind> {
+    match found {
+        Ok(found) if found.is_file() => Ok(FileKind::File),
+        Ok(found) if found.is_dir() => Ok(FileKind::Directory),
+        Ok(_) => Ok(FileKind::Other),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(FileKind::Absent),
+        Err(error) => Err(error),
+    }
+}
+
 impl Invocation {
+    /// Returns the file that a path in the configuration stands for.
+    fn place_of(&self, path: &str) -> PathBuf {
+        self.locate(self.provider_dir.join(path))
+    }
+
     /// Returns the files and variables of this machine.
     pub(crate) fn host(&self) -> &dyn Host {
         self

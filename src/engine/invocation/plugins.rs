@@ -2,7 +2,6 @@
 
 use crate::invocation::Invocation;
 use pravo_actors::plugins::{Bundled, ConfigLocations, LOCK_FILE, LockFile, Options as Places};
-use std::fs;
 use std::path::PathBuf;
 
 /// The file with the values of `-plugin-dir`, one a line.
@@ -34,6 +33,7 @@ pub(crate) fn places(invocation: &Invocation) -> Places {
                 .join(invocation.data_directory())
                 .join("providers")
         }),
+        files: invocation.files().clone(),
         lock_file: lock_file(invocation),
         command_hints: invocation.command_hints(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
@@ -65,7 +65,7 @@ fn configuration(invocation: &Invocation) -> ConfigLocations {
 /// Returns the file that locks the providers of a root.
 pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
     // Earlier releases gave a folder a lock file of pravo's own.
-    let has_own = invocation.root.join(LOCK_FILE).exists();
+    let has_own = invocation.files().exists(&invocation.root.join(LOCK_FILE));
     if invocation.is_folder() && (invocation.options.shares_lock_file || !has_own) {
         LockFile::Shared
     } else {
@@ -76,7 +76,8 @@ pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
 /// Returns the directories that `init` was told to take providers from. They also hold for the CUE
 /// that `pravo adopt` makes of the folder.
 pub(crate) fn plugin_dirs(invocation: &Invocation) -> Vec<PathBuf> {
-    let text = fs::read_to_string(invocation.root.join(PLUGIN_DIRS)).unwrap_or_default();
+    let file = invocation.root.join(PLUGIN_DIRS);
+    let text = invocation.files().read_to_string(&file).unwrap_or_default();
     let lines = text.lines().filter(|line| !line.is_empty());
     lines.map(PathBuf::from).collect()
 }

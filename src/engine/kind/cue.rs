@@ -60,7 +60,7 @@ impl RootKind for Cue {
             ));
             return Err(Error::Specification(vec![error]));
         }
-        if context.root.join(SETTINGS_FILE).exists() {
+        if context.files().exists(&context.root.join(SETTINGS_FILE)) {
             context.warn_once(format!(
                 "{SETTINGS_FILE} is not read in a root in CUE; write its settings as $settings"
             ));
@@ -143,7 +143,7 @@ impl RootKind for Cue {
 impl Context {
     /// Returns a diagnostic if the root has `.tf` files, which a `.cue` file keeps from being read.
     pub(crate) fn hidden_folder(&self, severity: Severity) -> Option<Diagnostic> {
-        let file = pravo_spec::terraform::hiding_file(&self.root)?;
+        let file = pravo_spec::terraform::hiding_file(self.files(), &self.root)?;
         let summary = format!("{file} makes this a root in CUE, so its .tf files are not read");
         Some(Diagnostic::new(severity, summary).with_help(format!(
             "remove the .cue files, and put settings into {SETTINGS_FILE} or {CUE_FILE}; if CUE is \

@@ -86,7 +86,8 @@ impl Project {
         options: &PlanOptions,
         approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
-        self.plan_and_apply_after(options, &mut EarlierRounds::default(), approve)
+        self.for_one_command()
+            .plan_and_apply_after(options, &mut EarlierRounds::default(), approve)
     }
 
     /// Like [`Project::plan_and_apply`], for a command that has done some work here. The work of

@@ -14,6 +14,7 @@ pub(crate) use range::{Edit, EditKind, Range, Step};
 pub(crate) use snapshot::{Snapshot, Snapshots};
 
 use super::Platform;
+use pravo_model::InputFiles;
 use pravo_model::Time;
 use pravo_model::transaction::Commit;
 use rustix::fs::{Access, access};
@@ -50,10 +51,12 @@ pub(crate) struct Git {
     directory: PathBuf,
     variables: Vec<(OsString, OsString)>,
     cache: Arc<GitCache>,
+    /// The input files of the command, which a snapshot shares with the checkout.
+    files: InputFiles,
 }
 
 impl Git {
-    pub(crate) fn new(root: &Path, platform: &Platform) -> Self {
+    pub(crate) fn new(root: &Path, platform: &Platform, files: &InputFiles) -> Self {
         let search = platform.variable("PATH").unwrap_or_default();
         let mut programs = std::env::split_paths(&search).map(|it| it.join("git"));
         let is_program =
@@ -63,6 +66,7 @@ impl Git {
             directory: home_of(root).to_owned(),
             variables: platform.public_variables(),
             cache: Arc::clone(&platform.git_cache),
+            files: files.clone(),
         }
     }
 
@@ -217,7 +221,7 @@ fn ask_git(
     tracked: &[&str],
     platform: &Platform,
 ) -> Option<Commit> {
-    let output = Git::new(root, platform)
+    let output = Git::new(root, platform, &InputFiles::default())
         .command()
         .args(["status", "--porcelain=v2"])
         .args(["--branch", "--no-ahead-behind", "--untracked-files=all"])

@@ -55,6 +55,7 @@ impl Previews<'_> {
                     &previews.writers,
                     progress.len(),
                     previews.options.destroy,
+                    Arc::clone(&previews.inputs),
                 ),
                 progress: &progress,
                 approve: &approve,
@@ -67,7 +68,8 @@ impl Previews<'_> {
             }
 
             let earlier = Vec::from_iter(progress.iter().map(|it| lock(it).earlier.clone()));
-            previews = match roots.plan_after(&previews.options, &earlier) {
+            let inputs = Arc::clone(&previews.inputs);
+            previews = match roots.plan_after(&previews.options, &earlier, inputs) {
                 Ok(next) => next,
                 Err(error) => {
                     report.error = Some(error);

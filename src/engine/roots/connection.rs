@@ -5,8 +5,8 @@
 //! again.
 
 use super::survey::StateWriters;
+use crate::inputs::CommandInputs;
 use crate::other_roots::{NextOutputs, OtherRoots, StateId};
-use crate::platform::git::MergeBases;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -16,7 +16,8 @@ pub(super) struct OutputExchange {
     writers: StateWriters,
     /// The outputs of each root, once it is done.
     done: Vec<OnceLock<NextOutputs>>,
-    bases: MergeBases,
+    /// The inputs that the roots share.
+    inputs: Arc<CommandInputs>,
 }
 
 /// The connection of one attempt at a root to the other roots.
@@ -30,7 +31,12 @@ pub(super) struct RootConnection {
 
 impl OutputExchange {
     /// Creates the exchange of `count` roots. In a destroy, no reader waits for a writer.
-    pub(super) fn new(writers: &StateWriters, count: usize, is_destroy: bool) -> Arc<Self> {
+    pub(super) fn new(
+        writers: &StateWriters,
+        count: usize,
+        is_destroy: bool,
+        inputs: Arc<CommandInputs>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             writers: if is_destroy {
                 StateWriters::new()
@@ -38,7 +44,7 @@ impl OutputExchange {
                 writers.clone()
             },
             done: (0..count).map(|_| OnceLock::new()).collect(),
-            bases: MergeBases::default(),
+            inputs,
         })
     }
 
@@ -49,6 +55,12 @@ impl OutputExchange {
             awaited: Mutex::default(),
             has_given_changes: AtomicBool::new(false),
         })
+    }
+}
+
+impl RootConnection {
+    pub(super) fn inputs(&self) -> Arc<CommandInputs> {
+        Arc::clone(&self.exchange.inputs)
     }
 }
 
@@ -72,10 +84,6 @@ impl OtherRoots for RootConnection {
         self.has_given_changes
             .fetch_or(!next.changed.is_empty(), Ordering::Relaxed);
         Ok(Some(next))
-    }
-
-    fn bases(&self) -> &MergeBases {
-        &self.exchange.bases
     }
 
     fn has_given_changes(&self) -> bool {

@@ -13,6 +13,7 @@ use super::report::{Report, RootReport, Status};
 use super::survey::{StateWriters, WrittenState};
 use crate::context::Context;
 use crate::error::Error;
+use crate::inputs::CommandInputs;
 use crate::parallel::{self, Edges};
 use crate::plan::{EarlierRounds, PlanOptions};
 use crate::platform::git::checkout_of;
@@ -23,11 +24,14 @@ use pravo_plan::saved::Selection;
 use pravo_plan::{Plan, cover};
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The previews of all selected roots. They hold no lock and no process.
 pub struct Previews<'a> {
     pub(super) roots: &'a Roots,
     pub(super) options: PlanOptions,
+    /// The inputs of the previews, which their applies use too.
+    pub(super) inputs: Arc<CommandInputs>,
     pub(super) writers: StateWriters,
     /// For each root, those that it reads.
     pub(super) edges: Edges,
@@ -58,6 +62,7 @@ impl Roots {
         self.plan_after(
             options,
             &Vec::from_iter(self.members.iter().map(|_| EarlierRounds::default())),
+            self.top.command_inputs(),
         )
     }
 
@@ -66,6 +71,7 @@ impl Roots {
         &self,
         options: &PlanOptions,
         earlier: &[EarlierRounds],
+        inputs: Arc<CommandInputs>,
     ) -> Result<Previews<'_>, Error> {
         check(options)?;
         let (written, surveyed) = self.survey();
@@ -82,7 +88,12 @@ impl Roots {
             edges.fill(BTreeSet::new());
         }
 
-        let exchange = OutputExchange::new(&writers, self.members.len(), options.destroy);
+        let exchange = OutputExchange::new(
+            &writers,
+            self.members.len(),
+            options.destroy,
+            Arc::clone(&inputs),
+        );
         let results = parallel::run(
             &mut edges,
             self.options.parallel,
@@ -109,6 +120,7 @@ impl Roots {
         let mut previews = Previews {
             roots: self,
             options: options.clone(),
+            inputs,
             writers,
             letting_go: vec![BTreeSet::new(); edges.len()],
             edges,

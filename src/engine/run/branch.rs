@@ -4,7 +4,7 @@ use super::commits;
 use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
-use crate::platform::git::{Git, MergeBase};
+use crate::platform::git::MergeBase;
 use pravo_actors::branch::{Branch, BranchWrites, CommitConfig};
 use pravo_actors::{CommitRelation, applied_records};
 use pravo_model::policy::Policies;
@@ -157,11 +157,9 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
     let with_advice = |problem| format!("{problem}; no edit would show, so plan without -base");
     commits::refuse_cached_root(context).map_err(with_advice)?;
 
-    let git = Git::new(&context.root, &context.platform);
-    let base = match context.shared_bases() {
-        Some(bases) => bases.find(&git, &context.root, reference)?,
-        None => MergeBase::find(&git, &context.root, reference)?,
-    };
+    let git = context.git();
+    let bases = &context.command_inputs.bases;
+    let base = bases.find(&git, &context.root, reference)?;
     commits::refuse_generated_sources(context, root, |it| base.snapshot.shares(it))
         .map_err(with_advice)?;
     Ok(base)

@@ -6,6 +6,7 @@ use crate::kind::Variables;
 use crate::platform::git::{Snapshot, checkout_of, home_of, is_source};
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::PluginInfo;
+use pravo_model::InputFiles;
 use pravo_spec::CachedConfig;
 use pravo_spec::terraform::{has_configuration_file, has_cue_file};
 use pravo_store::Records;
@@ -24,9 +25,9 @@ pub(super) const SECRETS_FILE: &str = "secrets.cue";
 pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
     let root = of_commit.locate(of_commit.root.clone());
     let has_root = if of_commit.is_folder() {
-        has_configuration_file(&root)
+        has_configuration_file(of_commit.files(), &root)
     } else {
-        has_cue_file(&root)
+        has_cue_file(of_commit.files(), &root)
     };
     if !has_root {
         return Ok(None);
@@ -144,7 +145,9 @@ pub(super) fn refuse_generated_sources(
     };
 
     let mut files = files_of(context, specification).into_iter();
-    match files.find(|it| is_generated(it) && !is_installed(it) && may_declare_resources(it)) {
+    match files.find(|it| {
+        is_generated(it) && !is_installed(it) && may_declare_resources(context.files(), it)
+    }) {
         Some(file) => {
             let name = file.strip_prefix(&context.root).unwrap_or(&file).display();
             Err(format!("git does not track the source file {name}"))
@@ -155,7 +158,7 @@ pub(super) fn refuse_generated_sources(
 
 /// Returns false for the files that people keep out of git on purpose: values, and the settings of
 /// backends and providers.
-pub(super) fn may_declare_resources(path: &Path) -> bool {
+pub(super) fn may_declare_resources(files: &InputFiles, path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if !is_source(path)
         || name.contains(".tfvars")
@@ -164,6 +167,6 @@ pub(super) fn may_declare_resources(path: &Path) -> bool {
     {
         return false;
     }
-    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let text = files.read_to_string(path).unwrap_or_default();
     !pravo_terraform::has_only_settings(&name, &text)
 }

@@ -120,9 +120,7 @@ pub(crate) fn find_history(
     };
     let own = own.ok_or_else(|| unknown("the root is not in a git repository".to_owned()))?;
 
-    let git = Git::new(&context.root, &context.platform)
-        .at_top()
-        .map_err(unknown)?;
+    let git = context.git().at_top().map_err(unknown)?;
     let number = context.holder().sequence;
     let find = if number.is_some() {
         Range::find_or_fetch

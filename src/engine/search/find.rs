@@ -164,8 +164,8 @@ impl Candidate {
             return Err("it belongs to Terragrunt".to_owned());
         }
 
-        let is_cue = has_cue_file(directory);
-        if !is_cue && !has_configuration_file(directory) {
+        let is_cue = has_cue_file(caller.files(), directory);
+        if !is_cue && !has_configuration_file(caller.files(), directory) {
             if holds_state(directory) {
                 return Err("it holds a state, but no configuration".to_owned());
             }
@@ -186,7 +186,7 @@ impl Candidate {
             .map_err(|error| error.to_string())?;
 
         // If a stray file hides a folder with a backend, its plan has to fail and say so.
-        if is_cue && !sketch.names_state && has_configuration_file(directory) {
+        if is_cue && !sketch.names_state && has_configuration_file(caller.files(), directory) {
             let folder = project.with_options(|it| it.is_terraform = Some(true));
             let context = Context::begin(&folder);
             sketch.names_state = context.kind.sketch(&context).is_ok_and(|it| it.names_state);

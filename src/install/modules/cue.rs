@@ -52,7 +52,7 @@ pub fn install(
     modules: &[CueModuleRequest<'_>],
 ) -> Result<Vec<Result<(), InstallError>>, InstallError> {
     let lock_file = installer.options.plugins.root.join(LOCK_FILE);
-    let before: BTreeMap<String, Pin> = read_json(&lock_file)?;
+    let before: BTreeMap<String, Pin> = read_json(&Default::default(), &lock_file)?;
 
     let mut lock = before.clone();
     lock.retain(|key, _| !is_key(key) || modules.iter().any(|it| it.key() == *key));

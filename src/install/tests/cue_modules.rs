@@ -78,7 +78,7 @@ fn a_module_is_pinned_until_an_upgrade() {
     assert!(moved.asked().is_empty());
 
     // Installing the Terraform modules of the same root keeps the pin.
-    Modules::read(&root.path("root"), ".terraform")
+    Modules::read(&Default::default(), &root.path("root"), ".terraform")
         .unwrap()
         .finish()
         .unwrap();

@@ -13,7 +13,7 @@ const NET: &str = "modules.localhost/acme/net/aws";
 
 impl Root {
     fn modules(&self) -> Modules {
-        Modules::read(&self.path("root"), ".terraform").unwrap()
+        Modules::read(&Default::default(), &self.path("root"), ".terraform").unwrap()
     }
 
     /// Installs a module as `init` would, and returns the text of its `main.tf`.

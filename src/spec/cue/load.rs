@@ -49,7 +49,7 @@ impl Specification {
     /// # Errors
     /// Returns every error in the specification, ready to print.
     pub fn load(options: &LoadOptions) -> Result<Self, SpecErrors> {
-        Self::load_from(&Disk::default(), options)
+        Self::load_from(&options.disk(), options)
     }
 
     /// Like [`Specification::load`], with the definitions of all types that the providers offer,
@@ -58,7 +58,7 @@ impl Specification {
     /// # Errors
     /// See [`Specification::load`].
     pub fn load_whole(options: &LoadOptions) -> Result<Self, SpecErrors> {
-        Self::read(&Disk::default(), options, None)
+        Self::read(&options.disk(), options, None)
     }
 
     /// Like [`Specification::load`], but reads through a disk that records each access.
@@ -132,7 +132,7 @@ pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
 /// Loads and evaluates the package, without looking for nodes or errors.
 pub(crate) fn evaluated(options: &LoadOptions) -> Result<View, SpecErrors> {
     let mut ev = memory::evaluator();
-    let disk = Disk::default();
+    let disk = options.disk();
     let library = Library::of(&disk, options)?;
     let (package, _) = load_package(&mut ev, &disk, options, &library, Some(member_of))?;
 

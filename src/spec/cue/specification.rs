@@ -134,6 +134,8 @@ pub struct Specification {
 pub struct LoadOptions {
     /// The directory whose package is loaded; absolute.
     pub root: PathBuf,
+    /// The input files of the command.
+    pub files: pravo_model::InputFiles,
     /// Values of `@tag` fields, each `NAME=VALUE` or the short form, as given with `-t`.
     pub tags: Vec<String>,
     /// The system variables that `-T` injects, by name (`os`, `arch`, …); `None` without `-T`.

@@ -34,6 +34,7 @@ impl Cache {
     fn file(&self, options: &LoadOptions) -> PathBuf {
         let LoadOptions {
             test: _,
+            files: _,
             root,
             tags,
             variables,

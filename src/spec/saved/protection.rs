@@ -21,7 +21,7 @@ pub(super) fn find(root: &CachedConfig) -> Option<UnreadProtection> {
         return None;
     }
     // These two calls only show which files are read. A load ends at the first syntax error.
-    let (disk, directory) = (Disk::watching(), &root.options.root);
+    let (disk, directory) = (root.options.disk().watching(), &root.options.root);
     let directory = std::path::absolute(directory).unwrap_or_else(|_| directory.clone());
     root.options.imports(&disk);
     drop(Specification::load_from(&disk, &root.options));

@@ -38,11 +38,12 @@ impl Specification {
 impl LoadScope {
     /// Returns a disk whose files hold only this part, and the options to load them with.
     pub(crate) fn cut_out(self, options: &LoadOptions) -> Result<(Disk, LoadOptions), SpecErrors> {
-        let directories = directories(&options.root);
+        let disk = options.disk();
+        let directories = directories(options);
         let mut files: Vec<File> = Vec::new();
         for directory in &directories {
-            let found = heads(&Disk::default(), directory);
-            all_read(directory, &found)?;
+            let found = heads(&disk, directory);
+            all_read(&disk, directory, &found)?;
             let found = found.into_iter();
             files.extend(
                 found
@@ -71,13 +72,13 @@ impl LoadScope {
         }
         let mut options = options.clone();
         options.tags.retain(|tag| takes(&kept, tag));
-        Ok((Disk::with_files(given), options))
+        Ok((disk.with_files(given), options))
     }
 }
 
 /// Fails if a file could not be read, because it may contain the part.
-fn all_read(directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
-    let names = Disk::default().files(directory).unwrap_or_default().known;
+fn all_read(disk: &Disk, directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
+    let names = disk.files(directory).unwrap_or_default().known;
     let takes_part = |name: &&String| name.ends_with(".cue") && !name.starts_with(['.', '_']);
     let mut names = names.iter().filter(takes_part);
     match names.find(|name| !found.iter().any(|head| head.name == **name)) {
@@ -92,12 +93,15 @@ fn all_read(directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
 
 /// Returns the directories whose files may belong to the package of a root: those above it, up to
 /// the one of the module.
-fn directories(root: &Path) -> Vec<PathBuf> {
+fn directories(options: &LoadOptions) -> Vec<PathBuf> {
+    let root = &options.root;
+    let is_module = |directory: &PathBuf| {
+        let found = options.files.file_type(&directory.join("cue.mod"));
+        found.is_ok_and(|it| it.is_dir())
+    };
+
     let above: Vec<PathBuf> = root.ancestors().map(Path::to_owned).collect();
-    match above
-        .iter()
-        .position(|directory| directory.join("cue.mod").is_dir())
-    {
+    match above.iter().position(is_module) {
         Some(module) => above[..=module].to_vec(),
         None => vec![root.to_owned()],
     }

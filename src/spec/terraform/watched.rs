@@ -87,8 +87,8 @@ impl Host for Watched {
         Ok(())
     }
 
-    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
-        let bytes = self.inner.read(path, limit)?;
+    fn read_input(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        let bytes = self.inner.read_input(path, limit)?;
         if self.digests().is_some() {
             self.note(path, "", Sha256::new_with_prefix(&bytes));
         }
@@ -97,6 +97,14 @@ impl Host for Watched {
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {
         self.inner.kind(path)
+    }
+
+    fn kind_of_input(&self, path: &str) -> io::Result<FileKind> {
+        self.inner.kind_of_input(path)
+    }
+
+    fn list_inputs(&self, directory: &str) -> io::Result<Vec<String>> {
+        self.inner.list_inputs(directory)
     }
 
     fn link_target(&self, path: &str) -> Option<String> {

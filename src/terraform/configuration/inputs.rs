@@ -225,7 +225,8 @@ pub(crate) fn automatic_files(host: &dyn crate::Host, directory: &str) -> Result
     let names = files::all_names(host, directory)?;
     let is_dangling = |name: &str| {
         let path = format!("{directory}/{name}");
-        host.link_target(&path).is_some() && matches!(host.kind(&path), Ok(crate::FileKind::Absent))
+        host.link_target(&path).is_some()
+            && matches!(host.kind_of_input(&path), Ok(crate::FileKind::Absent))
     };
     let default = names
         .iter()

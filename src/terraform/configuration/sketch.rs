@@ -67,7 +67,7 @@ impl Sketch {
 
 /// Returns true if a file that may not parse seems to have a `backend` or a `cloud` block.
 fn may_name_state(host: &dyn Host, path: &str) -> bool {
-    let Ok(bytes) = host.read(path, crate::MAX_BYTES) else {
+    let Ok(bytes) = host.read_input(path, crate::MAX_BYTES) else {
         return true;
     };
 

@@ -79,7 +79,7 @@ pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>
 
 /// Like [`names`], with the hidden ones. Both tools read a file such as `.auto.tfvars`.
 pub(crate) fn all_names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>> {
-    let names = host.list(directory).map_err(|error| {
+    let names = host.list_inputs(directory).map_err(|error| {
         Error::invalid(format!("cannot read the directory {directory}: {error}"))
     })?;
     Ok(names.into_iter().collect())
@@ -90,7 +90,7 @@ pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> R
     Ok(configuration_files(&names(host, directory)?, rules)
         .into_iter()
         .map(|name| clean(&format!("{directory}/{name}")))
-        .filter(|path| !matches!(host.kind(path), Ok(FileKind::Directory)))
+        .filter(|path| !matches!(host.kind_of_input(path), Ok(FileKind::Directory)))
         .collect())
 }
 
@@ -161,7 +161,7 @@ fn blocks_of(host: &dyn Host, path: &str) -> Result<Vec<Block>> {
 /// Reads and parses a file. It is JSON if its name says so, or if it begins with a brace.
 pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
     let bytes = host
-        .read(path, crate::MAX_BYTES)
+        .read_input(path, crate::MAX_BYTES)
         .map_err(|error| Error::invalid(format!("cannot read {path}: {error}")))?;
     check_bytes(bytes.len()).map_err(|error| error.about(path))?;
 

@@ -132,7 +132,7 @@ fn take_timing(body: &mut Body) -> Result<Option<bool>> {
 }
 
 fn mock_files(host: &dyn Host, source: &str) -> Result<Vec<String>> {
-    if matches!(host.kind(source), Ok(FileKind::File)) {
+    if matches!(host.kind_of_input(source), Ok(FileKind::File)) {
         return Ok(vec![clean(source)]);
     }
 

@@ -92,17 +92,15 @@ impl Folder<'_> {
     }
 
     fn root_texts(&self) -> Vec<String> {
-        let entries = std::fs::read_dir(&self.root)
-            .into_iter()
-            .flatten()
-            .flatten();
-        let is_small = |entry: &std::fs::DirEntry| {
-            let about = entry.path().metadata();
-            about.is_ok_and(|it| it.is_file() && it.len() <= pravo_terraform::MAX_BYTES as u64)
-        };
-        entries
-            .filter(|it| is_configuration_file(&it.file_name().to_string_lossy()) && is_small(it))
-            .filter_map(|it| std::fs::read(it.path()).ok())
+        let names = self.host().list_inputs(".").unwrap_or_default();
+        names
+            .iter()
+            .filter(|name| is_configuration_file(name))
+            .filter_map(|name| {
+                self.host()
+                    .read_input(name, pravo_terraform::MAX_BYTES)
+                    .ok()
+            })
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
             .collect()
     }

@@ -11,7 +11,6 @@ use super::init_record::InitRecord;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
-use crate::invocation::write;
 use crate::tfstate::TfstateContents;
 use pravo_actors::plugins::{Lock, Source, TERRAFORM_LOCK_FILE};
 use pravo_model::meta::{Dialect, TfstateSync};
@@ -215,14 +214,14 @@ impl Folder<'_> {
         }
 
         let old =
-            pravo_spec::decode(self.read_optional(TERRAFORM_LOCK_FILE)?.unwrap_or_default()).text;
+            pravo_spec::decode(self.read_input(TERRAFORM_LOCK_FILE)?.unwrap_or_default()).text;
         let text = format!("# This file is shared with \"tofu init\".\n{old}");
-        write(&self.root.join(TERRAFORM_LOCK_FILE), text.as_bytes(), 0o644)
+        self.write_input(TERRAFORM_LOCK_FILE, text.as_bytes(), 0o644)
     }
 
     /// `pravo init` reports the errors of the lock file.
     fn locked(&self) -> Locked {
-        let bytes = self.read_optional(TERRAFORM_LOCK_FILE).ok().flatten();
+        let bytes = self.read_input(TERRAFORM_LOCK_FILE).ok().flatten();
         let text = pravo_spec::decode(bytes.unwrap_or_default()).text;
         let lock = Lock::parse(&text).unwrap_or_default();
         Locked {

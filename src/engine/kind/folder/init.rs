@@ -35,7 +35,7 @@ impl Project {
     /// # Errors
     /// Fails if a module is wrong or can't be installed.
     pub fn install_modules(&self, arguments: &InitOptions) -> Result<(), Error> {
-        let context = &Context::begin(self);
+        let context = &Context::begin(&self.for_writing_inputs());
         let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
         let installer = Installer::new(options(&context.storage, arguments), &listener)?;
         with_new_modules(context, arguments, &installer).map(drop)
@@ -174,7 +174,7 @@ fn with_new_modules(
     arguments: &InitOptions,
     installer: &Installer<'_>,
 ) -> Result<(Configuration, Requirements), Error> {
-    let mut modules = Modules::read(&context.root, &context.data_directory())?;
+    let mut modules = Modules::read(context.files(), &context.root, &context.data_directory())?;
     let registry = || dialect_for_download(context, arguments).registry();
     let configuration = Folder::of(context)
         .read_root()?
@@ -221,7 +221,7 @@ pub(crate) fn install_called(
         return Ok(Vec::new());
     }
     let loader = context.module_loader();
-    let mut modules = Modules::read(&context.root, &context.data_directory())?;
+    let mut modules = Modules::read(context.files(), &context.root, &context.data_directory())?;
 
     let mut requirements = Vec::new();
     for source in sources {
@@ -239,7 +239,7 @@ pub(crate) fn install_called(
 }
 
 fn read_terraform_lock(context: &Context) -> Result<Lock, Error> {
-    let Some(bytes) = context.read_optional(TERRAFORM_LOCK_FILE)? else {
+    let Some(bytes) = context.read_input(TERRAFORM_LOCK_FILE)? else {
         return Ok(Lock::default());
     };
     let lock = Lock::parse(&pravo_spec::decode(bytes).text)

@@ -10,7 +10,6 @@ use super::stored_file::read_tfstate;
 use super::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
-use crate::invocation::write;
 use crate::tfstate::TfstateContents;
 use pravo_model::meta::Dialect;
 use pravo_model::{Data, Diagnostic, Entries, Mode, StateLocation, json};
@@ -273,8 +272,8 @@ impl InitRecord {
 
     /// Writes pravo's file.
     pub(super) fn save(&self, context: &Context) -> Result<(), Error> {
-        let path = context.root.join(in_data_directory(context, OWN_FILE));
-        write(&path, json::pretty(&self.own).as_bytes(), 0o600)
+        let path = in_data_directory(context, OWN_FILE);
+        context.write_input(&path, json::pretty(&self.own).as_bytes(), 0o600)
     }
 }
 
@@ -375,7 +374,7 @@ fn in_data_directory(context: &Context, name: &str) -> String {
 }
 
 fn read_file(context: &Context, path: &str) -> Result<Option<BackendFile>, Error> {
-    let Some(bytes) = context.read_optional(path)? else {
+    let Some(bytes) = context.read_input(path)? else {
         return Ok(None);
     };
     let damaged = |_| {

@@ -8,7 +8,7 @@ use crate::providers::installer_for;
 use pravo_actors::{FoundProvider, Functions, Installer};
 use pravo_install::InstallError;
 use pravo_install::modules::{ModuleRequest, Modules};
-use pravo_model::{Data, OutputNames, ProviderSchema};
+use pravo_model::{Data, InputFiles, OutputNames, ProviderSchema};
 use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
@@ -39,10 +39,10 @@ impl FolderInstallation {
         }
     }
 
-    fn read_modules(&self) -> Result<Modules, InstallError> {
+    fn read_modules(&self, files: &InputFiles) -> Result<Modules, InstallError> {
         let context = &self.context;
         let root = context.locate(context.provider_dir.clone());
-        Modules::read(&root, &context.data_directory())
+        Modules::read(files, &root, &context.data_directory())
     }
 
     /// Installs a module for another commit. The modules of the checkout are not touched.
@@ -64,8 +64,11 @@ impl FolderInstallation {
         let listener = |event: pravo_install::Event<'_>| crate::init::emit(&context.storage, event);
         let installer = pravo_install::Installer::new(options, &listener)?;
         let registry = || super::Folder::of(&self.context).dialect().registry();
-        self.read_modules()?
-            .install_from(&installer, wanted(module), &registry)
+        self.read_modules(&context.files().live())?.install_from(
+            &installer,
+            wanted(module),
+            &registry,
+        )
     }
 
     /// Returns an installer that stores schemas only if a plan follows. Other folders of a checkout
@@ -85,7 +88,9 @@ impl FolderInstallation {
 
 impl Installation for FolderInstallation {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
-        let modules = self.modules.get_or_init(|| self.read_modules());
+        let modules = self
+            .modules
+            .get_or_init(|| self.read_modules(self.context.files()));
         let modules = modules.as_ref().map_err(ToString::to_string)?;
 
         let mut found = modules.find(wanted(module), &self.context.command_hints());

@@ -35,7 +35,7 @@ impl Project {
         &self,
         options: &ProviderLockOptions,
     ) -> Result<BTreeMap<String, String>, Error> {
-        let context = &Context::begin(self);
+        let context = &Context::begin(&self.for_writing_inputs());
         let constraints = selected_constraints(context, &options.providers)?;
         let location = match (&options.fs_mirror, &options.net_mirror) {
             (Some(directory), _) => PluginSource::Directory(context.root.join(directory)),

@@ -12,7 +12,8 @@ use std::fs;
 use std::path::PathBuf;
 
 pub(super) fn read_lock(context: &Context) -> Result<Lock, Error> {
-    Lock::read(&context.root, lock_file(context)).map_err(|error| Error::failed(error.to_string()))
+    Lock::read(context.files(), &context.root, lock_file(context))
+        .map_err(|error| Error::failed(error.to_string()))
 }
 
 impl Folder<'_> {

@@ -8,7 +8,6 @@ use super::take_over::sync_of;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
-use crate::invocation::write;
 use crate::kind::StateAccess;
 use crate::project::Project;
 use pravo_actors::codes;
@@ -121,11 +120,7 @@ impl Workspaces {
         }
 
         require(&self.project, name)?;
-        write(
-            &context.root.join(selection_file(context)),
-            name.as_bytes(),
-            0o644,
-        )
+        context.write_input(&selection_file(context), name.as_bytes(), 0o644)
     }
 
     /// Deletes a workspace that manages nothing: Terraform's state file, and pravo's state with its
@@ -280,7 +275,7 @@ fn chosen(context: &Context) -> Result<String, Error> {
         return Ok(name);
     }
 
-    let bytes = context.read_optional(&selection_file(context))?;
+    let bytes = context.read_input(&selection_file(context))?;
     let text = pravo_spec::decode(bytes.unwrap_or_default()).text;
     Ok(match text.trim() {
         "" => DEFAULT.to_owned(),

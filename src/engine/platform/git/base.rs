@@ -18,9 +18,10 @@ pub(crate) struct MergeBase {
     pub(crate) snapshot: Arc<Snapshot>,
 }
 
-/// The bases that the roots of one command share, by the top directory of each checkout.
+/// The bases that the roots and rounds of one command share, by the top directory of each checkout
+/// and the name of the other branch.
 #[derive(Default)]
-pub(crate) struct MergeBases(Mutex<BTreeMap<PathBuf, MergeBase>>);
+pub(crate) struct MergeBases(Mutex<BTreeMap<(PathBuf, String), MergeBase>>);
 
 impl MergeBases {
     /// Like [`MergeBase::find`], but writes the files of a checkout's base only once.
@@ -31,7 +32,7 @@ impl MergeBases {
         reference: &str,
     ) -> Result<MergeBase, String> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut base = match known.entry(git.at_top()?.directory) {
+        let mut base = match known.entry((git.at_top()?.directory, reference.to_owned())) {
             Entry::Occupied(entry) => entry.get().clone(),
             Entry::Vacant(entry) => entry.insert(MergeBase::find(git, root, reference)?).clone(),
         };
@@ -45,7 +46,7 @@ impl MergeBase {
     ///
     /// # Errors
     /// Returns a sentence if git can't tell the base, or its files can't be written.
-    pub(crate) fn find(git: &Git, root: &Path, reference: &str) -> Result<Self, String> {
+    fn find(git: &Git, root: &Path, reference: &str) -> Result<Self, String> {
         let git = git.at_top()?;
         let top = &git.directory;
 

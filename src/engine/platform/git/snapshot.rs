@@ -6,6 +6,7 @@ mod tree;
 use super::Git;
 use crate::platform::real_path;
 use checkout::Checkout;
+use pravo_model::InputFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
@@ -26,6 +27,8 @@ pub(crate) struct Snapshots {
 pub(crate) struct Snapshot {
     /// The top directory of the checkout.
     checkout: PathBuf,
+    /// The files of the checkout, as the command has read them.
+    files: InputFiles,
     top: PathBuf,
     tree: Mutex<Tree>,
     /// The first failure to write a file.
@@ -78,6 +81,7 @@ impl Snapshot {
 
         let mut snapshot = Self {
             checkout: git.directory.clone(),
+            files: git.files.clone(),
             tree: Tree::new(commit, Arc::clone(checkout), top.clone())?.into(),
             top,
             failure: OnceLock::new(),
@@ -148,6 +152,11 @@ impl Snapshot {
     /// none.
     pub(crate) fn text_of(&self, path: &Path) -> String {
         pravo_spec::decode(fs::read(self.place_of(path)).unwrap_or_default()).text
+    }
+
+    /// Like [`Snapshot::text_of`], for the checkout itself.
+    pub(crate) fn text_in_checkout(&self, path: &Path) -> String {
+        pravo_spec::decode(self.files.read(path).unwrap_or_default()).text
     }
 
     /// Gives the untracked `copy` of a tracked file the content that this commit has for that file.

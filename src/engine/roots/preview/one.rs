@@ -145,7 +145,7 @@ impl Previewer<'_> {
             return Ok(false);
         };
         // The state of a folder that a stray file hides is another one.
-        if pravo_spec::terraform::hiding_file(&project.root).is_some() {
+        if pravo_spec::terraform::hiding_file(project.files(), &project.root).is_some() {
             return Ok(false);
         }
 

@@ -5,9 +5,9 @@
 
 use crate::context::Context;
 use crate::platform::git::Snapshot;
+use pravo_model::InputFiles;
 use pravo_terraform::{import_blocks, is_configuration_file};
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns false if a commit has no import that the checkout lacks. `changed` has the files in
@@ -33,15 +33,16 @@ pub(super) fn may_import_more(context: &Context, snapshot: &Snapshot, changed: &
         .filter_map(|it| it.parent());
 
     modules.chain([&*context.root]).any(|directory| {
-        let own = imports_in(directory).unwrap_or_default();
-        imports_in(&snapshot.locate(directory)).is_none_or(|it| !it.is_subset(&own))
+        let own = imports_in(context.files(), directory).unwrap_or_default();
+        imports_in(context.files(), &snapshot.locate(directory))
+            .is_none_or(|it| !it.is_subset(&own))
     })
 }
 
 /// Returns true if a commit has a line with one of these words that the checkout's file lacks.
 pub(super) fn has_lost_line(snapshot: &Snapshot, file: &Path, words: &[&str]) -> bool {
     let old = snapshot.text_of(file);
-    let new = pravo_spec::decode(fs::read(file).unwrap_or_default()).text;
+    let new = snapshot.text_in_checkout(file);
 
     // Two resources may have the same line, so losing one of them shows only in the count.
     let count = |text: &str, line| text.lines().filter(|it| *it == line).count();
@@ -52,13 +53,11 @@ pub(super) fn has_lost_line(snapshot: &Snapshot, file: &Path, words: &[&str]) ->
 }
 
 /// Returns the `import` blocks of a folder, or `None` if they are not known.
-fn imports_in(folder: &Path) -> Option<BTreeSet<String>> {
+fn imports_in(files: &InputFiles, folder: &Path) -> Option<BTreeSet<String>> {
     let mut found = BTreeSet::new();
-    for entry in fs::read_dir(folder).ok()? {
-        let entry = entry.ok()?;
-        let name = entry.file_name().to_string_lossy().into_owned();
+    for name in files.names(folder).ok()? {
         if is_configuration_file(&name) {
-            let text = pravo_spec::decode(fs::read(entry.path()).ok()?).text;
+            let text = pravo_spec::decode(files.read(&folder.join(&name)).ok()?).text;
             found.extend(import_blocks(&name, &text)?.into_iter().map(str::to_owned));
         }
     }

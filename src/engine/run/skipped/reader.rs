@@ -63,7 +63,7 @@ impl<'a> CommitReader<'a> {
             context,
             pending_run,
             git,
-            unit: TerragruntUnit::around(&context.root, &tracked),
+            unit: TerragruntUnit::around(context.files(), &context.root, &tracked),
             tracked,
             is_first,
         }

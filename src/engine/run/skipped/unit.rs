@@ -7,6 +7,7 @@
 use super::imports::has_lost_line;
 use crate::platform::git::{Edit, Snapshot, home_of, is_source};
 use crate::run::commits::may_declare_resources;
+use pravo_model::InputFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -26,11 +27,17 @@ pub(super) struct TerragruntUnit {
 
 impl TerragruntUnit {
     /// Returns `None` for a root that git tracks itself.
-    pub(super) fn around(root: &Path, tracked: &BTreeSet<PathBuf>) -> Option<Self> {
+    pub(super) fn around(
+        inputs: &InputFiles,
+        root: &Path,
+        tracked: &BTreeSet<PathBuf>,
+    ) -> Option<Self> {
         let home = Some(home_of(root)).filter(|it| *it != root)?;
         let is_copy_in = |file: &Path, directory: &Path| {
             let other = directory.join(file.file_name().unwrap_or_default());
-            fs::read(other).is_ok_and(|bytes| fs::read(file).is_ok_and(|it| it == bytes))
+            inputs
+                .read(&other)
+                .is_ok_and(|bytes| inputs.read(file).is_ok_and(|it| it == bytes))
         };
 
         let files = fs::read_dir(root)
@@ -38,8 +45,9 @@ impl TerragruntUnit {
             .flatten()
             .flatten()
             .map(|it| it.path());
-        let is_foreign =
-            |it: &PathBuf| is_terraform(it) && may_declare_resources(it) && !is_copy_in(it, home);
+        let is_foreign = |it: &PathBuf| {
+            is_terraform(it) && may_declare_resources(inputs, it) && !is_copy_in(it, home)
+        };
         let foreign = Vec::from_iter(files.filter(is_foreign));
 
         // The module is the one directory whose files are all in the cache.

@@ -8,11 +8,10 @@ use crate::cue::view::{Shape, View};
 use crate::settings::LoadScope;
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::eval::vertex::VId;
-use pravo_cue_load::Disk;
 use pravo_terraform::RemoteModule;
 
 pub(crate) fn module_sources(options: &LoadOptions) -> Result<Vec<Source>, SpecErrors> {
-    let imports = options.imports(&Disk::default());
+    let imports = options.imports(&options.disk());
     let is_needed = imports.iter().any(|path| module_of_import(path).is_some());
     let mut view = match settings(options) {
         Ok(view) => view,

@@ -4,6 +4,7 @@
 use crate::cue::generate::source_of_import;
 use crate::cue::specification::LoadOptions;
 use pravo_cue_load::{Disk, Head};
+use pravo_model::InputFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -11,18 +12,23 @@ use std::path::{Path, PathBuf};
 /// with its import path. It works even if the specification does not load, using what can
 /// be read of files with errors.
 pub fn provider_imports(options: &LoadOptions) -> BTreeMap<String, String> {
-    let imports = options.imports(&Disk::default()).into_iter();
+    let imports = options.imports(&options.disk()).into_iter();
     imports
         .filter_map(|path| Some((source_of_import(&path)?, path)))
         .collect()
 }
 
 impl LoadOptions {
+    /// Returns the disk from which the root is read.
+    pub(crate) fn disk(&self) -> Disk {
+        Disk::new(&self.files)
+    }
+
     /// Returns the CUE modules that the root's module takes from the module cache.
     pub fn dependencies(&self) -> Vec<pravo_cue_load::CachedModule> {
         let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
         match &self.modules {
-            Some(cache) => pravo_cue_load::dependencies(&Disk::default(), &root, cache),
+            Some(cache) => pravo_cue_load::dependencies(&self.disk(), &root, cache),
             None => Vec::new(),
         }
     }
@@ -44,7 +50,7 @@ pub fn module_directory(root: &Path) -> PathBuf {
 }
 
 /// Returns the name of the package in a root, from the first file that has one.
-pub fn root_package(root: &Path) -> Option<String> {
-    let heads = pravo_cue_load::heads(&Disk::default(), root).into_iter();
+pub fn root_package(files: &InputFiles, root: &Path) -> Option<String> {
+    let heads = pravo_cue_load::heads(&Disk::new(files), root).into_iter();
     heads.filter(Head::takes_part).find_map(|head| head.package)
 }

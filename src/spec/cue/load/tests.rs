@@ -32,7 +32,7 @@ fn root() -> tempfile::TempDir {
 
 /// The names of the files of provider packages that loading a root reads.
 fn read(root: &Path) -> Vec<String> {
-    let disk = Disk::watching();
+    let disk = Disk::default().watching();
     let options = LoadOptions {
         root: root.to_owned(),
         ..LoadOptions::default()

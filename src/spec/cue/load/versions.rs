@@ -40,7 +40,7 @@ pub struct Versions {
 /// Fails if the files ask for a version and the instances can't be read.
 pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> {
     let generated = placeholders(options);
-    if let Ok(Some(versions)) = evaluate(&Disk::default(), options, &generated) {
+    if let Ok(Some(versions)) = evaluate(&options.disk(), options, &generated) {
         return Ok(versions);
     }
     let part = LoadScope::Providers.cut_out(options);
@@ -48,7 +48,7 @@ pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> 
     // If even that is too much work, the load with the real packages checks the versions.
     let read = read.map(Option::unwrap_or_default);
     read.or_else(|errors| {
-        let files = heads(&Disk::default(), &options.root);
+        let files = heads(&options.disk(), &options.root);
         let mut texts = files
             .iter()
             .map(|file| String::from_utf8_lossy(&file.bytes));
@@ -71,7 +71,7 @@ pub(super) fn placeholders(options: &LoadOptions) -> Generated {
         );
         given.push((path.to_owned().into(), text.into()));
     }
-    for import in options.imports(&Disk::default()) {
+    for import in options.imports(&options.disk()) {
         if let Some(name) = module_of_import(&import) {
             let text = format!("package {}\n#Module: {{...}}\n", package_name(name));
             given.push((module_import(name).into(), text.into()));

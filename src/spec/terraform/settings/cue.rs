@@ -21,7 +21,7 @@ pub(super) fn read(
     options: &LoadOptions,
     workspace: &str,
 ) -> Result<Written, SpecErrors> {
-    let bytes = match host.read(CUE_FILE, pravo_terraform::MAX_BYTES) {
+    let bytes = match host.read_input(CUE_FILE, pravo_terraform::MAX_BYTES) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() != ErrorKind::NotFound => {
             return Err(SpecErrors::outside(

@@ -13,7 +13,7 @@ pub(super) fn read(
     warnings: &mut Vec<Diagnostic>,
 ) -> Result<Option<Settings>, SpecErrors> {
     // A listing also has a link that leads nowhere, which must not count as no settings.
-    let mut names = host.list(".").unwrap_or_default();
+    let mut names = host.list_inputs(".").unwrap_or_default();
     if !names.iter().any(|it| it == SETTINGS_FILE) {
         names.sort();
         for name in names.iter().filter(|it| is_misnamed(it)) {

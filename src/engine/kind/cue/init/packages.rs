@@ -1,6 +1,7 @@
 //! The files that `pravo init` writes: those of the module that a root belongs to.
 
 use crate::error::Error;
+use pravo_model::InputFiles;
 use pravo_spec::generate::{EARLIER_SCHEMA_FILE, GeneratedFile, is_part};
 use pravo_spec::{module_directory, root_package};
 use std::collections::BTreeSet;
@@ -18,12 +19,12 @@ const OLDER_LANGUAGE: &str = "v0.16.0";
 
 /// Returns true if a parent directory inside the module has files of the root's package.
 fn has_namesake_above(here: &Path, module: &Path) -> bool {
-    let package = root_package(here);
+    let package = root_package(&InputFiles::default(), here);
     let mut above = here
         .ancestors()
         .skip(1)
         .take_while(|directory| directory.starts_with(module));
-    above.any(|directory| root_package(directory) == package)
+    above.any(|directory| root_package(&InputFiles::default(), directory) == package)
 }
 
 /// The directory of a module. Several roots below it share its packages.
@@ -82,7 +83,9 @@ impl Module {
     }
 
     fn write_module(&self, language: &str) -> Result<bool, Error> {
-        let path = pravo_spec::generate::module_path(&root_package(&self.root).unwrap_or_default());
+        let path = pravo_spec::generate::module_path(
+            &root_package(&InputFiles::default(), &self.root).unwrap_or_default(),
+        );
         let text = format!("module: \"{path}\"\nlanguage: version: \"{language}\"\n");
         self.write(&GeneratedFile {
             path: MODULE.to_owned(),

@@ -39,7 +39,8 @@ pub(super) fn install_all(
 
     // A team's lock file has to name every provider, or OpenTofu refuses the folder.
     let is_self_contained = locked.is_empty()
-        && !Modules::read(&context.root, &context.data_directory())?.use_a_registry()
+        && !Modules::read(context.files(), &context.root, &context.data_directory())?
+            .use_a_registry()
         && needed
             .iter()
             .chain(&of_tests)

@@ -4,6 +4,7 @@
 //! its *place* in the temporary directory that gets the files of the commit.
 
 use super::checkout::{Checkout, TreeEntry};
+use crate::platform::git::is_source;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -136,6 +137,9 @@ impl Tree {
             fs::create_dir_all(place.parent().unwrap_or(&place))?;
             match unchanged {
                 _ if is_directory => fs::create_dir(place)?,
+                Some(same) if same.is_file() && is_source(&path) => {
+                    fs::write(place, self.checkout.git.files.read(&path)?)?
+                }
                 Some(same) if same.is_file() => fs::copy(path, place).map(drop)?,
                 Some(same) if same.is_symlink() => symlink(fs::read_link(path)?, place)?,
                 Some(_submodule) => symlink(path, place)?,

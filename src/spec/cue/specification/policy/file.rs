@@ -25,7 +25,7 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
     };
     let loaded = if path.is_dir() {
         let place = |old: &Position| in_file(&shown.join(name(old)), old);
-        load(&Disk::default(), path, options).map_err(|errors| located(errors, place))?
+        load(&options.disk(), path, options).map_err(|errors| located(errors, place))?
     } else {
         load_file(path, shown, options)?
     };
@@ -46,7 +46,9 @@ pub(crate) fn load_file(
     options: LoadOptions,
 ) -> Result<Specification, SpecErrors> {
     let directory = path.parent().unwrap_or(path);
-    let mut bytes = std::fs::read(path)
+    let mut bytes = options
+        .files
+        .read(path)
         .map_err(|error| SpecErrors::outside(format!("cannot be read: {error}"), None))?;
     let decoded = decode(&bytes);
     let is_clause = |line: &str| line.split_whitespace().next() == Some("package");
@@ -55,7 +57,9 @@ pub(crate) fn load_file(
         bytes = format!("{CLAUSE}{}", decoded.text).into();
     }
     let files = [(LOADED_AS.to_owned(), bytes)].into();
-    let disk = Disk::with_files([(directory.to_owned(), files)].into());
+    let disk = options
+        .disk()
+        .with_files([(directory.to_owned(), files)].into());
     let place = |old: &Position| {
         if name(old) != LOADED_AS {
             return in_file(&shown.with_file_name(name(old)), old);
