@@ -80,6 +80,8 @@ pub(crate) struct ResourceGraph {
     names: BTreeMap<String, String>,
     pub(crate) schemas: SchemaRegistry,
 
+    /// The setting `rounds`.
+    pub(crate) has_rounds: bool,
     /// The refresh age of `$settings`.
     pub(crate) default_age: Arc<Age>,
     pub(crate) families: LockFamilies,
@@ -164,6 +166,7 @@ impl ResourceGraph {
             rules: declared.rules.clone(),
             names: names_with_versions(&installed),
             fingerprint: declared.fingerprint().to_owned(),
+            has_rounds: declared.settings.rounds,
             families: declared.settings.lock_families.clone(),
             checked: declared.checked.clone(),
             spelling,

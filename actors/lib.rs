@@ -20,6 +20,7 @@ pub mod codes;
 mod diagnostics;
 mod ephemeral;
 mod evaluator;
+mod findings;
 mod graph;
 mod install;
 mod loaded;
@@ -43,13 +44,16 @@ mod transaction;
 mod trunk;
 mod writes;
 
+pub use findings::Findings;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use graph::undecided::imports::WaitingImports;
 pub use graph::{HistoryGap, PluginInfo, SkippedEffects, applied_records};
 pub use install::{FoundPlugins, FoundProvider, Functions, Installer, StoreSchema};
 pub use loaded::{LoadedState, LocksAndOutputs, StateParts};
 pub use local_exec::LocalExec;
-pub use options::{ApplyOptions, ConfigGenerator, Imported, LastCheck, Options, RunGoal, Waiting};
+pub use options::{
+    ApplyOptions, ConfigGenerator, Imported, LastCheck, Options, RunGoal, RunPurpose, Waiting,
+};
 pub use planner::refuse_commands;
 pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};

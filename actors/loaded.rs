@@ -46,7 +46,7 @@ pub enum StateParts {
 impl StateParts {
     /// Returns the way in which the plan of this holder reads the state.
     pub fn for_plan(options: &Options, holder: &Holder) -> Self {
-        if options.apply_follows && options.trunk.is_some() && is_ranked(holder) {
+        if options.purpose.applies() && options.trunk.is_some() && is_ranked(holder) {
             Self::InOrder
         } else {
             Self::AtOnce
@@ -125,7 +125,7 @@ impl LoadedState {
     }
 
     /// Finishes the moves of a command that was killed, and reads the state again. A run that can't
-    /// write finishes them in memory, and becomes read-only.
+    /// write finishes them in memory. Returns what the run may write from now on.
     ///
     /// # Errors
     /// Fails if a run that has to write can't finish them.
@@ -133,22 +133,20 @@ impl LoadedState {
         &mut self,
         locker: &Locker,
         state_parts: StateParts,
-        writes: &mut WritePolicy,
+        policy: WritePolicy,
         spelling: &Spelling,
-    ) -> Result<(), RunError> {
-        if *writes != WritePolicy::Nothing {
+    ) -> Result<WritePolicy, RunError> {
+        if policy != WritePolicy::Nothing {
             match locker.finish_moves(&self.records).await {
                 Ok(()) => {
                     *self = Self::read(locker, state_parts).await?;
-                    return Ok(());
+                    return Ok(policy);
                 }
-                Err(LockError::State(_)) if *writes != WritePolicy::All => {
-                    *writes = WritePolicy::Nothing
-                }
+                Err(LockError::State(_)) if policy != WritePolicy::All => {}
                 Err(refusal) => return Err(RunError::rejected("plan", &refusal, spelling)),
             }
         }
         moves::as_finished(&mut self.records);
-        Ok(())
+        Ok(WritePolicy::Nothing)
     }
 }

@@ -1,17 +1,14 @@
-//! The options of a session and of an apply, and the result of an import.
+//! What a session and an apply are asked to do, and the result of an import.
 
-use crate::branch::Branch;
-use crate::graph::SkippedEffects;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
 use crate::trunk::TrunkOptions;
-use crate::writes::WritePolicy;
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, Revision, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
-use pravo_plan::{Change, DecidingValue, PendingTakeOver, Refresh};
+use pravo_plan::{Change, Refresh};
 use pravo_store::Patience;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,19 +28,57 @@ pub enum RunGoal {
     RefreshOnly,
 }
 
+/// The use that a command makes of a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RunPurpose {
+    /// It shows a plan.
+    Show,
+    /// It reports on a plan, and records nothing but refreshes.
+    Inspect,
+    /// It saves a plan to a file.
+    Save,
+    /// It stores or reserves a plan, and may save it too.
+    Store,
+    /// It applies a plan at once.
+    Apply,
+    /// It applies a plan if somebody confirms it.
+    Confirm,
+    /// Its caller may save, store or apply the plan at any later time.
+    Any,
+    /// It writes to the state, and keeps no new plan: it imports, or applies a saved plan.
+    Write,
+}
+
+impl RunPurpose {
+    /// Returns true if the plan may be saved, so that it needs all that a later apply checks.
+    pub fn may_save(self) -> bool {
+        matches!(self, Self::Save | Self::Store | Self::Any)
+    }
+
+    /// Returns true if the same command is going to apply the plan.
+    pub fn applies(self) -> bool {
+        matches!(self, Self::Apply | Self::Confirm)
+    }
+
+    /// Returns true if the command writes to the state, whatever anybody answers.
+    pub fn is_sure_to_write(self) -> bool {
+        matches!(self, Self::Store | Self::Apply | Self::Write)
+    }
+}
+
 /// Says if a new resource that its provider can't plan yet may wait for the next round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Waiting {
     /// Its error stands.
     #[default]
     Never,
-    /// Its error stands, and names the setting that would let it wait.
+    /// It waits if the root sets `rounds`. Otherwise its error stands, and names that setting.
     NeedsSetting,
     /// It waits, once.
     Allowed,
 }
 
-/// The options of a session.
+/// What a session is asked to do. Nothing changes it; see [`Findings`](crate::Findings).
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The maximum number of concurrent operations, at least 1.
@@ -54,8 +89,14 @@ pub struct Options {
     pub family_timeout: Duration,
     /// Tells if the backend is down, so that the locks are in doubt.
     pub patience: Patience,
+    /// The use that the command makes of the plan.
+    pub purpose: RunPurpose,
+    /// True if the plan must write nothing to the state.
+    pub read_only: bool,
     /// The kind of plan.
     pub goal: RunGoal,
+    /// For a drift check that plans nothing: the most records to read, of those that are due.
+    pub drift_limit: Option<usize>,
     /// The value of `-refresh`.
     pub refresh: Refresh,
 
@@ -65,30 +106,10 @@ pub struct Options {
     pub replace: Vec<Address>,
     /// The part of the estate that is planned.
     pub selection: Selection,
-    /// The edits of the branch, if only those are planned.
-    pub branch: Option<Arc<Branch>>,
     /// True to list the skipped nodes too, with their reasons.
     pub explain: bool,
-    /// True if the plan will be saved, so that it has to list which changes need each other.
-    pub save: bool,
-    /// The same command is going to apply the plan. A read that finds nothing new is then recorded
-    /// only if its time is of use to later plans.
-    pub apply_follows: bool,
-    /// True if the plan is kept or applied, so that it needs a state that can last.
-    pub must_last: bool,
-    /// True if the command is sure to write. Otherwise a Terraform folder is not taken over yet.
-    pub will_write: bool,
-    /// True if the records are Terraform's, read into memory. No state has their lineage.
-    pub is_state_temporary: bool,
-    /// The take-over that the apply of a saved plan has to make.
-    pub take_over: Option<PendingTakeOver>,
     /// True if the user has asked for a refresh, which is then recorded in a Terraform folder too.
     pub records_refresh: bool,
-    /// Selects which changes a plan may write to the state.
-    pub writes: WritePolicy,
-    /// For a session that makes no plan: the values that decide which nodes exist. The records
-    /// stand in for all others, as they do in a destroy.
-    pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
     /// The tags of the specification, for the plan.
     pub tags: Vec<String>,
     /// True if system variables were injected, for the plan.
@@ -101,8 +122,6 @@ pub struct Options {
     pub generator: Option<ConfigGenerator>,
     /// The rules for jobs of other commits. A destroy, an import and a drift check have none.
     pub trunk: Option<TrunkOptions>,
-    /// The effects of the commits since the last finished job, if there may be any.
-    pub skipped: Option<Arc<SkippedEffects>>,
     /// The saved plan that this plan may not go beyond.
     pub limit: Option<Arc<SavedPlanData>>,
     /// The resources that an earlier part of this command has applied, with their revisions. They
@@ -180,30 +199,23 @@ impl Default for Options {
             lock_timeout: Duration::ZERO,
             family_timeout: Duration::ZERO,
             patience: Patience::default(),
+            purpose: RunPurpose::Write,
+            read_only: false,
             goal: RunGoal::Match,
+            drift_limit: None,
             refresh: Refresh::default(),
 
             full: false,
             replace: Vec::new(),
             selection: Selection::All,
-            branch: None,
             explain: false,
-            save: false,
-            apply_follows: false,
-            must_last: true,
-            will_write: true,
-            is_state_temporary: false,
-            take_over: None,
             records_refresh: false,
-            writes: WritePolicy::All,
-            deciding_values: None,
             tags: Vec::new(),
             inject_vars: false,
             log_mask: None,
             local_exec: None,
             generator: None,
             trunk: None,
-            skipped: None,
             limit: None,
             done: Arc::default(),
             waiting: Waiting::default(),

@@ -150,11 +150,7 @@ impl Handler<TryPlan> for Planner {
 /// Checks for drift.
 #[derive(Message)]
 #[rtype(result = "Result<Drift, RunError>")]
-pub(crate) struct FindDrift {
-    pub(crate) options: Options,
-    /// If set, only so many records are read, of those that are older than their refresh age.
-    pub(crate) limit: Option<usize>,
-}
+pub(crate) struct FindDrift(pub(crate) Options);
 
 impl Handler<FindDrift> for Planner {
     type Result = ResponseActFuture<Self, Result<Drift, RunError>>;

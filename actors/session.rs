@@ -15,6 +15,7 @@ use crate::evaluator::Evaluator;
 use crate::evaluator::client::EvaluatorClient;
 use crate::evaluator::rounds::Inspect;
 use crate::evaluator::state::EvalState;
+use crate::findings::Findings;
 use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
 use crate::graph::{PluginInfo, ResourceGraph, SkippedEffects};
@@ -36,7 +37,7 @@ use actix::{Actor, Addr, Arbiter, ArbiterHandle, AsyncContext, Handler, Message,
 use crossbeam_channel::{Sender, bounded};
 use pravo_model::policy::{Rule, Rules};
 use pravo_model::{Address, ClockAndRng, Event};
-use pravo_plan::{Change, Plan, Refresh};
+use pravo_plan::{Change, Plan};
 use pravo_spec::Specified;
 use pravo_store::Locker;
 use std::cell::RefCell;
@@ -66,8 +67,10 @@ pub struct SessionInputs {
     pub root: PathBuf,
     /// The channel for events.
     pub events: Sender<Event>,
-    /// The options.
+    /// What is asked.
     pub options: Options,
+    /// What the caller has found out.
+    pub findings: Arc<Findings>,
 }
 
 /// The actors of one command. Its methods block. It can be shared with a thread that handles
@@ -78,6 +81,7 @@ pub struct Session {
     /// Runs futures on the thread of the actors.
     arbiter: ArbiterHandle,
     options: Options,
+    findings: Arc<Findings>,
     /// The actors' thread. Dropping the session joins it, unless it has been detached.
     thread: Option<JoinHandle<()>>,
 }
@@ -91,6 +95,7 @@ impl Session {
     pub fn start(mut inputs: SessionInputs) -> Result<Self, RunError> {
         let graph = CurrentGraph::new(Arc::new(build_graph(&mut inputs)?));
         let options = inputs.options.clone();
+        let findings = Arc::clone(&inputs.findings);
 
         let (ready, started) = bounded(1);
         let shared_graph = graph.clone();
@@ -109,6 +114,7 @@ impl Session {
             graph,
             arbiter,
             options,
+            findings,
             thread: Some(thread),
         })
     }
@@ -118,11 +124,7 @@ impl Session {
     /// # Errors
     /// Returns the errors that prevent the plan. In CUE, refreshes are recorded anyway.
     pub fn plan(&self) -> Result<Plan, RunError> {
-        let mut options = self.options.clone();
-        if options.goal == RunGoal::Drift {
-            options.refresh = Refresh::All;
-        }
-        self.ask(MakePlan(options))?
+        self.ask(MakePlan(self.options.clone()))?
     }
 
     /// Makes a plan without writing its moves and imports, so that policies can refuse it first.
@@ -145,19 +147,14 @@ impl Session {
         may_find_more_nodes || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
     }
 
-    /// Reads every record and plans, to find what changed outside pravo. With a `limit` it reads
-    /// only so many of those that are older than their refresh age, and plans nothing.
+    /// Reads every record and plans, to find what changed outside pravo. See also
+    /// [`Options::drift_limit`].
     ///
     /// # Errors
     /// Returns an error if the check fails before any drift is found. If it fails after that, the
     /// error is returned in [`Drift::error`], together with the drift that was found.
-    pub fn drift(&self, limit: Option<usize>) -> Result<Drift, RunError> {
-        let options = Options {
-            goal: RunGoal::Drift,
-            refresh: Refresh::All,
-            ..self.options.clone()
-        };
-        self.ask(FindDrift { options, limit })?
+    pub fn drift(&self) -> Result<Drift, RunError> {
+        self.ask(FindDrift(self.options.clone()))?
     }
 
     /// Imports the object with this ID into a declared resource. With `write`, it generates a
@@ -214,12 +211,12 @@ impl Session {
 
     /// Returns the effects of the commits that this job may have skipped.
     pub fn skipped(&self) -> Option<&SkippedEffects> {
-        self.options.skipped.as_deref()
+        self.findings.skipped.as_deref()
     }
 
     /// Returns the edits of the branch, if only those are planned.
     pub fn branch(&self) -> Option<&Branch> {
-        self.options.branch.as_deref()
+        self.findings.branch.as_ref()
     }
 
     /// Creates a policy checker for a plan and the `earlier` changes of the same command, given
@@ -318,13 +315,15 @@ fn build_graph(inputs: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
     let spec = inputs.specification.as_mut();
     let installed = inputs.installed.clone();
     let records = &inputs.loaded.records;
-    let skipped = inputs.options.skipped.clone();
+    let skipped = inputs.findings.skipped.clone();
 
     // A plan finds out round by round which nodes exist. A saved plan brings the values that
     // decided that, and a destroy or a refresh goes by the records.
-    match inputs.options.deciding_values.take() {
-        Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values, skipped),
-        None if matches!(inputs.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly) => {
+    let goes_by_records = inputs.options.drift_limit.is_some()
+        || matches!(inputs.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly);
+    match &inputs.findings.deciding_values {
+        Some(values) => ResourceGraph::without_rounds(spec, installed, records, values, skipped),
+        None if goes_by_records => {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
         }
         None => ResourceGraph::new(spec, installed, records, skipped),
@@ -411,11 +410,14 @@ fn connect_parts(
         cancellation: Rc::clone(&cancellation),
         permits: Semaphore::new(parallelism),
         locker: inputs.locker.clone(),
-        unwritten: UnwrittenChanges::new(inputs.options.writes, graph.conventions.carries_writes),
+        unwritten: UnwrittenChanges::new(
+            inputs.findings.write_policy,
+            graph.conventions.carries_writes,
+        ),
         records_refresh: inputs.options.records_refresh,
         clock: inputs.clock,
         files,
-        apply_follows: inputs.options.apply_follows,
+        purpose: inputs.options.purpose,
         local_exec: inputs.options.local_exec.clone(),
         generator: inputs.options.generator.clone(),
     });
@@ -433,6 +435,7 @@ fn connect_parts(
         root: inputs.root,
         loaded: RefCell::new(Some(inputs.loaded)),
         trunk: inputs.options.trunk,
+        findings: inputs.findings,
         reports: planner.clone().recipient(),
         lost_locks: planner.clone().recipient(),
         supervisor,

@@ -13,6 +13,7 @@ use crate::{
     Applied, ApplyOptions, LoadedState, Options, PluginInfo, RunError, Session, SessionInputs,
     StateParts, WritePolicy,
 };
+use crate::{Findings, RunPurpose};
 use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
@@ -167,7 +168,15 @@ impl World {
         let life = Arc::new(Life::new(dies_at));
         let locker = self.locker(&life)?;
         let loaded = Self::load(&locker, StateParts::Records)?;
-        self.start_as(sketch, life, locker, options, loaded)
+        let findings = Findings {
+            write_policy: if options.purpose == RunPurpose::Inspect {
+                WritePolicy::Reads
+            } else {
+                self.writes
+            },
+            ..Findings::default()
+        };
+        self.start_as(sketch, life, locker, options, findings, loaded)
     }
 
     pub(crate) fn options(&self, destroy: bool) -> Options {
@@ -179,12 +188,15 @@ impl World {
                 (false, true) => RunGoal::Drift,
                 (false, false) => RunGoal::Match,
             },
-            refresh: self.refresh,
+            refresh: if self.drift {
+                Refresh::All
+            } else {
+                self.refresh
+            },
             full: self.full,
-            writes: self.writes,
             replace: self.replace.clone(),
             explain: true,
-            save: true,
+            purpose: RunPurpose::Any,
             ..Options::default()
         }
     }
@@ -196,11 +208,11 @@ impl World {
         let mut loaded = Self::load(&locker, StateParts::Records)?;
         moves::as_planned(&mut loaded.records, &part.plan.carried);
 
-        let options = Options {
+        let findings = Findings {
             deciding_values: Some(part.plan.deciding_values.clone()),
-            ..self.options(false)
+            ..Findings::default()
         };
-        let running = self.start_as(sketch, life, locker, options, loaded)?;
+        let running = self.start_as(sketch, life, locker, self.options(false), findings, loaded)?;
         let of_apply = ApplyOptions {
             later: Some(part.later),
             ..ApplyOptions::default()
@@ -215,7 +227,7 @@ impl World {
             block_on(loaded.finish_moves(
                 locker,
                 state_parts,
-                &mut WritePolicy::All,
+                WritePolicy::All,
                 &Default::default(),
             ))
             .unwrap()?;
@@ -230,6 +242,7 @@ impl World {
         life: Arc<Life>,
         locker: Locker,
         options: Options,
+        findings: Findings,
         loaded: LoadedState,
     ) -> Result<Running, RunError> {
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
@@ -257,6 +270,7 @@ impl World {
             root: self.root.clone(),
             events,
             options,
+            findings: Arc::new(findings),
         })?;
         Ok(Running {
             session,

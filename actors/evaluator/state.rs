@@ -23,6 +23,7 @@ mod verify;
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
 use crate::named_files::NamedFiles;
+use crate::options::{RunGoal, RunPurpose};
 use crate::record_index::RecordIndex;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
@@ -74,10 +75,8 @@ pub(crate) struct PlanInput {
     pub(crate) requests: Arc<FxHashMap<Address, Vec<Reason>>>,
     /// True if `-full` plans every resource.
     pub(crate) full: bool,
-    /// True if the command applies its own plan.
-    pub(crate) apply_follows: bool,
-    /// True if the plan is kept for a later apply.
-    pub(crate) is_saved: bool,
+    pub(crate) purpose: RunPurpose,
+    pub(crate) goal: RunGoal,
     /// The resources that an earlier part of this command has applied, with their revisions.
     pub(crate) done: Arc<BTreeMap<Address, Revision>>,
 }
@@ -95,8 +94,8 @@ impl PlanInput {
             now,
             requests: Arc::default(),
             full: false,
-            apply_follows: false,
-            is_saved: false,
+            purpose: RunPurpose::Show,
+            goal: RunGoal::Match,
             done: Arc::default(),
         }
     }

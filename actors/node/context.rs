@@ -6,6 +6,7 @@ use crate::evaluator::client::EvaluatorClient;
 use crate::graph::current::CurrentGraph;
 use crate::local_exec::LocalExec;
 use crate::named_files::NamedFiles;
+use crate::options::RunPurpose;
 use crate::progress::Progress;
 use crate::provider::Providers;
 use crate::writes::UnwrittenChanges;
@@ -30,8 +31,9 @@ pub(crate) struct NodeContext {
     pub(crate) unwritten: UnwrittenChanges,
     pub(crate) clock: Arc<dyn ClockAndRng>,
     pub(crate) files: Arc<NamedFiles>,
-    /// True if the command applies its own plan.
-    pub(crate) apply_follows: bool,
+    /// If the same command applies the plan, a read that finds nothing new is recorded only if its
+    /// time is of use to later plans.
+    pub(crate) purpose: RunPurpose,
     /// True if the user has asked for a refresh, which even a plan that carries its writes records.
     pub(crate) records_refresh: bool,
     pub(crate) local_exec: Option<LocalExec>,

@@ -2,6 +2,7 @@
 
 use crate::cancellation::Cancellation;
 use crate::evaluator::client::EvaluatorClient;
+use crate::findings::Findings;
 use crate::graph::current::CurrentGraph;
 use crate::loaded::{LoadedState, StateParts};
 use crate::lock::LockLost;
@@ -39,6 +40,7 @@ pub(crate) struct RunContext {
     /// The records that the first plan starts from.
     pub(crate) loaded: RefCell<Option<LoadedState>>,
     pub(crate) trunk: Option<TrunkOptions>,
+    pub(crate) findings: Arc<Findings>,
     /// The planner, as the actors that it starts know it.
     pub(crate) reports: Recipient<NodeReport>,
     pub(crate) lost_locks: Recipient<LockLost>,

@@ -90,7 +90,7 @@ pub(super) async fn gather(
     let expected = expected::list(graph, results, options, &entries, &carried);
 
     // These plans are never applied, so neither reservations nor provisioners concern them.
-    let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
+    let is_planned_test = graph.conventions.test.is_some() && !options.purpose.applies();
     let mut command_warnings = Vec::new();
     if options.goal != RunGoal::Drift && !is_planned_test {
         refuse_reserved(context, results, &entries.changes)?;
@@ -101,7 +101,7 @@ pub(super) async fn gather(
     let (changes, planned_states) = entries.into_parts();
 
     let mut warnings = postponed.open.clone();
-    warnings.extend(match &options.branch {
+    warnings.extend(match &context.findings.branch {
         Some(branch) => branch.warning(),
         None if options.goal == RunGoal::RefreshOnly
             && matches!(options.selection, Selection::All) =>
@@ -133,7 +133,7 @@ pub(super) async fn gather(
         warnings.extend(minimal_refresh::wide_refresh(
             graph,
             results,
-            options.apply_follows,
+            options.purpose.applies(),
         ));
     }
 
@@ -170,7 +170,8 @@ impl PlannedWork {
         let applies_in_parts = context
             .job_order()
             .is_some_and(|job_order| job_order.applies_in_parts(options.lock_timeout));
-        let needs = (options.save || applies_in_parts).then(|| needs::find(graph, results, &self));
+        let needs = (options.purpose.may_save() || applies_in_parts)
+            .then(|| needs::find(graph, results, &self));
 
         let awaiting = &self.postponed.awaiting_provider;
         let left_alone = options
@@ -200,7 +201,7 @@ impl PlannedWork {
             input_digests: BTreeMap::new(),
             evaluation: None,
             carried: self.carried,
-            take_over: options.take_over.clone(),
+            take_over: context.findings.take_over.clone(),
             equal_tfstate: None,
             planned_states: self.planned_states,
             needs: needs.unwrap_or_default(),
@@ -302,7 +303,7 @@ fn take_entries(graph: &ResourceGraph, results: &mut PlanResults) -> (Entries, u
 fn header(context: &RunContext, results: &PlanResults, options: &Options) -> PlanHeader {
     let holder = context.locker.holder();
     let lineage = context.locker.state().lineage();
-    let lineage = lineage.filter(|_| !options.is_state_temporary);
+    let lineage = lineage.filter(|_| !context.findings.is_state_temporary);
 
     PlanHeader {
         created: results.now.to_string(),

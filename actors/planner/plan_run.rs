@@ -92,6 +92,8 @@ struct PlanRun<'a> {
     active: ActiveNodes<'a>,
     transaction: Addr<Transaction>,
     txn: TransactionId,
+    /// The resources that `-replace` stands for in this plan.
+    replaced: Vec<Address>,
     /// Requested replacements, and moves.
     requests: FxHashMap<Address, Vec<Reason>>,
     /// The results of data sources, each with the hash of its configuration.
@@ -138,7 +140,7 @@ impl<'a> PlanRun<'a> {
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
 
-        let is_whole = self.results.left_out.is_empty() && self.options.branch.is_none();
+        let is_whole = self.results.left_out.is_empty() && self.context.findings.branch.is_none();
         if !destroy && !drift {
             self.leave_renewals().await?;
         }
@@ -253,7 +255,7 @@ impl<'a> PlanRun<'a> {
         inbox: Inbox,
         first_actor: u64,
         kind: TransactionKind,
-        mut options: Options,
+        options: Options,
     ) -> Result<Self, RunError> {
         let state_parts = StateParts::for_plan(&options, context.locker.holder());
         let LoadedState {
@@ -272,15 +274,14 @@ impl<'a> PlanRun<'a> {
         });
 
         let txn = TransactionId::make(context.nodes.clock.as_ref());
-        let trunk = context.trunk.clone().filter(|_| options.apply_follows);
+        let trunk = context.trunk.clone().filter(|_| options.purpose.applies());
         let transaction = context.transaction(&txn, kind).on_trunk(trunk);
 
-        options.replace = requests::replaced(&options.replace, &context.graph, &records);
-
         // An apply may plan several times. `-replace` must not replace its object in each round.
-        options.replace.retain(|it| !options.done.contains_key(it));
-        let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
-        let requests = options.replace.iter().map(replace).collect();
+        let mut replaced = requests::replaced(&options.replace, &context.graph, &records);
+        replaced.retain(|it| !options.done.contains_key(it));
+        let request = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
+        let requests = replaced.iter().map(request).collect();
 
         Ok(Self {
             context,
@@ -288,6 +289,7 @@ impl<'a> PlanRun<'a> {
             active: ActiveNodes::new(context, inbox, first_actor),
             transaction: transaction.start(),
             txn,
+            replaced,
             requests,
             answers: HashMap::new(),
             answered: vec![false; context.graph.nodes.len()],
@@ -333,7 +335,7 @@ impl<'a> PlanRun<'a> {
             error
         })?;
 
-        let is_saved = self.options.save && self.options.goal != RunGoal::Drift;
+        let is_saved = self.options.purpose.may_save();
         plan.warnings
             .extend(self.context.nodes.unwritten.warnings(is_saved));
         plan.warnings.extend(log_warning);
@@ -399,8 +401,8 @@ impl<'a> PlanRun<'a> {
             now: self.results.now,
             requests: Arc::new(self.requests.clone()),
             full: self.options.full,
-            apply_follows: self.options.apply_follows,
-            is_saved: self.options.save,
+            purpose: self.options.purpose,
+            goal: self.options.goal,
             done: Arc::clone(&self.options.done),
         }
     }

@@ -8,11 +8,12 @@ mod judge;
 pub(super) mod text;
 
 use super::histories::{deeds, through_a_file};
+use crate::RunPurpose;
 use crate::options::RunGoal;
 use crate::testing::World;
 use crate::testing::dice::Dice;
 use crate::testing::estate::address;
-use crate::{Applied, ErrorKind, Options, WritePolicy};
+use crate::{Applied, ErrorKind, Options};
 use judge::{after_new_plan, outcome_of, used_values};
 use pravo_model::{Address, Data, json};
 use pravo_plan::saved::{PlanInputs, PlanPart, SavedPlanData, Selection, SelectionError};
@@ -118,11 +119,12 @@ impl<'a> Team<'a> {
         let options = Options {
             goal: RunGoal::Drift,
             records_refresh: true,
-            writes: WritePolicy::Reads,
+            purpose: RunPurpose::Inspect,
+            refresh: Refresh::All,
             ..self.world.options(false)
         };
         let running = self.world.start_under(&self.main.sketch(), None, options);
-        drop(running.unwrap().session.drift(None));
+        drop(running.unwrap().session.drift());
     }
 
     /// Applies one resource of the main text, which also records what the plan has refreshed.

@@ -5,10 +5,10 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
-use pravo_actors::{Options, RunGoal, WritePolicy};
+use pravo_actors::{Options, RunGoal, RunPurpose, Session};
 use pravo_model::{Address, Event};
 use pravo_plan::reason::{Wording, sentences};
-use pravo_plan::{Action, Reason};
+use pravo_plan::{Action, Reason, Refresh};
 use pravo_render::summary::differences;
 
 /// The options of [`Project::drift`]. Start from the default and set the fields that you need.
@@ -71,17 +71,15 @@ impl Project {
         let context = Context::begin(self);
         let session = Options {
             goal: RunGoal::Drift,
-            deciding_values: options.due.map(|_| Default::default()),
-            save: true,
-            must_last: false,
-            will_write: false,
+            purpose: RunPurpose::Inspect,
+            drift_limit: options.due,
+            refresh: Refresh::All,
             records_refresh: true,
-            writes: WritePolicy::Reads,
             ..Options::default()
         };
         let run = Run::start(&context, session, &options.cancel)?;
         let spelling = run.spelling.clone();
-        let found = run.call(|session| session.drift(options.due))?;
+        let found = run.call(Session::drift)?;
 
         drop(run);
 

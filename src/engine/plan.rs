@@ -30,7 +30,7 @@ use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::state::{publish_after, publish_after_apply, publish_during};
 use crate::{search, stored};
-use pravo_actors::ApplyOptions;
+use pravo_actors::{ApplyOptions, Options};
 use pravo_model::Event;
 use pravo_model::policy::GrantedApprovals;
 use pravo_plan::saved::SavedPlanData;
@@ -394,11 +394,13 @@ fn start_and_plan(
 ) -> Result<(Run, PlanDocument), Error> {
     let (timeout, cancel) = (options.lock_timeout, &options.cancel);
     let made = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
-        let mut session = options.for_session(context, time_left);
-        session.trunk = options.trunk(context);
-        session.done = Arc::clone(&earlier.revisions);
-        session.waited.clone_from(&earlier.waited);
-        session.limit.clone_from(&earlier.limit);
+        let session = Options {
+            trunk: options.trunk(context),
+            done: Arc::clone(&earlier.revisions),
+            waited: earlier.waited.clone(),
+            limit: earlier.limit.clone(),
+            ..options.for_session(context, time_left)
+        };
 
         let run = Run::start_from(context, options.base.as_deref(), session, cancel)
             .inspect_err(|error| context.announce_wait(error, time_left))?;

@@ -9,6 +9,7 @@
 //! Read next: `run/pending.rs` reads and checks before the actors start, and `actors/session.rs`
 //! runs them.
 
+mod access;
 mod branch;
 mod checkout;
 mod commits;
@@ -30,8 +31,9 @@ use crate::kind::folder::take_over::sync_of;
 use crate::kind::{OpenedState, StateAccess};
 use crate::retry::{self, AttemptScope};
 use crate::validate;
+use access::{SealStatus, state_access, writes_later};
 use crossbeam_channel::{Receiver, bounded, select};
-use pending::{PendingRun, StartChecks, carries_writes, locker_for, may_write, writes_later};
+use pending::{PendingRun, StartChecks, locker_for, seal_status};
 use positions::BlockPositions;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_actors::{
@@ -188,13 +190,14 @@ impl Run {
             context,
             mut specification,
             opened,
-            mut options,
+            options,
             loaded,
             spelling,
             has_unfinished_moves,
             ..
         } = pending_run;
         let StartChecks {
+            findings,
             installed,
             processes,
             baseline,
@@ -202,9 +205,10 @@ impl Run {
             unrecovered,
         } = start_checks;
 
-        let locker = locker_for(context, &specification, &opened, &mut options)?;
-        let carries_writes = carries_writes(&specification);
-        let is_unprepared = writes_later(&specification, &options);
+        let policy = findings.write_policy;
+        let locker = locker_for(context, &specification, &opened, &options, policy)?;
+        let conventions = specification.declarations().conventions;
+        let is_unprepared = writes_later(options.purpose, conventions);
         let inputs = if context.storage.has_scratch_states {
             PlanInputs::default()
         } else {
@@ -232,6 +236,7 @@ impl Run {
             root: context.root.clone(),
             events: sender,
             options: with_project_options(context, options),
+            findings: Arc::new(findings),
         };
         let session = Arc::new(Session::start(session_inputs)?);
         if !cancel.attach(&session) {
@@ -259,7 +264,7 @@ impl Run {
             backend,
             is_temporary: opened.is_temporary,
             wants_rounds,
-            carries_writes,
+            carries_writes: conventions.carries_writes,
             is_unprepared,
             has_unfinished_moves,
             has_recorded: AtomicBool::new(false),
@@ -654,10 +659,12 @@ pub(crate) fn open_state(
     options: &Options,
 ) -> Result<OpenedState, Error> {
     let settings = specification.settings();
+    let conventions = specification.declarations().conventions;
+    let access = state_access(options, conventions, context.storage.wants_seal());
     if let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref())
         && backend.is_copy
     {
-        if options.must_last {
+        if access != StateAccess::Plan {
             return Err(copy_is_only_planned(context));
         }
         return folder.open_copy(backend, specification.declarations());
@@ -670,18 +677,13 @@ pub(crate) fn open_state(
         ));
     }
 
-    let writes_later = writes_later(specification, options);
-    let access = match options.writes {
-        _ if !options.must_last => StateAccess::Plan,
-        _ if writes_later => StateAccess::Save,
-        WritePolicy::Nothing => StateAccess::Plan,
-        _ => StateAccess::Write,
-    };
     let opened = context.open_root(settings, access, Some(specification.declarations()))?;
 
     // A bucket can get ready for writing while the records are read.
-    let will_write = options.writes == WritePolicy::All && may_write(&opened) && !writes_later;
-    if will_write
+    let seal = seal_status(context, &opened);
+    if access::write_policy(options, seal) == WritePolicy::All
+        && seal != SealStatus::ReadOnly
+        && !writes_later(options.purpose, conventions)
         && opened.state.meta().is_some()
         && let StateLocation::Bucket(location) = &settings.state
     {

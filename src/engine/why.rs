@@ -2,11 +2,11 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::plan::{PlanOptions, Purpose};
+use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::retry::{self, AttemptScope};
 use crate::run::Run;
-use pravo_actors::{Session, WritePolicy};
+use pravo_actors::{Options, RunPurpose, Session};
 use pravo_model::Address;
 use pravo_plan::causes::Causes;
 use pravo_plan::reason::sentences;
@@ -46,7 +46,6 @@ impl Project {
     pub fn why(&self, options: &PlanOptions) -> Result<Vec<Explanation>, Error> {
         let context = Context::begin(self);
         let options = PlanOptions {
-            purpose: Purpose::Show,
             include_skipped: true,
             ..options.clone()
         };
@@ -56,10 +55,10 @@ impl Project {
             &options.cancel,
             AttemptScope::OneStep,
             |time_left| {
-                let mut session = options.for_session(&context, time_left);
-                if !options.read_only {
-                    session.writes = WritePolicy::Reads;
-                }
+                let session = Options {
+                    purpose: RunPurpose::Inspect,
+                    ..options.for_session(&context, time_left)
+                };
                 let base = options.base.as_deref();
                 Run::start_from(&context, base, session, &options.cancel)?.call(Session::plan)
             },

@@ -5,6 +5,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::graph::is_foreign;
 use crate::named_files;
+use crate::options::RunGoal;
 use pravo_model::{Address, Data, Groups, Mode, Name, ProviderConfig, Record, hash};
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, DeclaredNode, ReadCause, ReadDecision, ReadFacts, RefreshInputs};
@@ -157,7 +158,7 @@ impl EvalState {
         let of = &node.decl.resource_type;
 
         self.input.refresh == Refresh::Age
-            && !self.input.apply_follows
+            && !self.input.purpose.applies()
             && !self.input.full
             && !node.own_age
             && self
@@ -176,7 +177,10 @@ impl EvalState {
         // A plan that refreshes the node anyway, and that nobody will apply, needs no new digest.
         let is_refreshed = self.input.refresh == Refresh::All
             || self.input.refresh == Refresh::Expired && *node.age == Age::Always;
-        if is_refreshed && !self.input.apply_follows && !self.input.is_saved {
+        let purpose = self.input.purpose;
+        let is_recorded =
+            purpose.applies() || purpose.may_save() || self.input.goal == RunGoal::Drift;
+        if is_refreshed && !is_recorded {
             return self.record(index)?.extras.files.clone();
         }
         self.files.as_ref()?.digest(config, &node.typed.kind)

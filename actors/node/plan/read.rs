@@ -206,7 +206,7 @@ impl PriorObject {
             && work.has_other_files()
             && task.causes.is_empty()
             && provider_plan.is_some_and(|it| it.action == Action::NoOp)
-            && (context.apply_follows || task.read != Some(ReadCause::Older))
+            && (context.purpose.applies() || task.read != Some(ReadCause::Older))
         {
             // The object fits these files too, so the next plan need not ask again.
             next.extras.files = work.files_seen(context, task);

@@ -170,7 +170,7 @@ fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&Plann
     let is_forced = work.goal.read_cause() != Some(&ReadCause::Older);
     let is_changed = matches!(planned, Some(PlannedNode::Entry(entry)) if entry.action.is_change());
     let has_age = matches!(*work.age, Age::Every(..));
-    if context.apply_follows {
+    if context.purpose.applies() {
         return is_forced || has_age && !is_changed;
     }
 

@@ -68,7 +68,7 @@ pub(super) async fn add(
 
     let mut warnings = Vec::new();
     if context.nodes.local_exec.is_none()
-        && !context.nodes.apply_follows
+        && !context.nodes.purpose.applies()
         && let Some(sentence) = describe_commands(&entries.changes, &graph.spelling)
     {
         warnings.push(format!("{sentence}; the apply needs {HOW_TO_ALLOW}"));

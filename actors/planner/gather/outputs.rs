@@ -57,7 +57,7 @@ async fn compare(
     let recorded = recorded_outputs(results.outputs.as_ref())?;
 
     // A partial plan changes only the outputs that follow from its part.
-    let branch = options.branch.as_deref();
+    let branch = context.findings.branch.as_ref();
     let is_partial = !results.left_out.is_empty() || branch.is_some();
     let mut wanted = if is_partial {
         recorded.clone()

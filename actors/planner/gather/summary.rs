@@ -97,8 +97,8 @@ pub(super) fn count(
         summary.drifted = work.drift.len();
         let is_carried = |it: &Change| work.carried.refreshes.contains_key(&it.address);
         summary.is_drift_unrecorded = summary.drifted > 0
-            && (input.is_state_temporary
-                || input.writes == WritePolicy::Nothing
+            && (context.findings.is_state_temporary
+                || context.findings.write_policy == WritePolicy::Nothing
                 || results.unrecorded.is_some()
                 || work.drift.iter().any(is_carried));
     }

@@ -21,7 +21,7 @@ impl PlanRun<'_> {
             .values_mut()
             .for_each(|it| it.retain(|node| !is_foreign(node)));
 
-        let starts = branch.reached.iter().chain(&self.options.replace);
+        let starts = branch.reached.iter().chain(&self.replaced);
         let starts = BTreeSet::from_iter(starts.filter(|node| !is_foreign(node)));
         let near = starts
             .iter()
@@ -36,7 +36,7 @@ impl PlanRun<'_> {
         // A record can stand in for the node of another branch, unless it is gone or has to decide.
         let inputs = chosen.iter().filter_map(|node| all.get(*node)).flatten();
         let missing = inputs.filter(|node| self.results.records.get(node).is_none());
-        let needed = missing.chain(deciders).chain(&self.options.replace);
+        let needed = missing.chain(deciders).chain(&self.replaced);
         self.refuse_conflicts(branch, needed.filter(|node| is_foreign(node)).collect())?;
 
         let outside = all.keys().filter(|node| !chosen.contains(node));
@@ -45,7 +45,7 @@ impl PlanRun<'_> {
 
     /// Fails if the changes of a branch reach what others have changed, or would undo it.
     pub(super) async fn check_branch(&self, plan: &Plan) -> Result<(), RunError> {
-        let Some(branch) = &self.options.branch else {
+        let Some(branch) = &self.context.findings.branch else {
             return Ok(());
         };
         let mut conflicts = self.reached_foreign(branch, plan).await?;

@@ -37,7 +37,8 @@ impl PlanRun<'_> {
 
         // A job whose next plan may be refused must not supersede the jobs that it skips.
         if self
-            .options
+            .context
+            .findings
             .skipped
             .as_ref()
             .is_some_and(|it| it.doubts_held_nodes)
@@ -84,7 +85,7 @@ impl PlanRun<'_> {
     ) -> (ObservedJobs, Vec<String>) {
         let alone = ObservedJobs {
             is_whole,
-            is_selected: !is_whole && self.options.branch.is_none(),
+            is_selected: !is_whole && self.context.findings.branch.is_none(),
             ..self.seen_alone()
         };
         let Some(job_order) = self
@@ -96,18 +97,20 @@ impl PlanRun<'_> {
         };
 
         let is_settled = self.is_read_in_order && job_order.is_marked(&self.newest);
-        let is_of_job =
-            self.options.apply_follows || job_order.trunk.is_unattended || job_order.has_number();
+        let is_of_job = self.options.purpose.applies()
+            || job_order.trunk.is_unattended
+            || job_order.has_number();
         let may_compare = is_of_job && is_ranked(job_order.holder);
-        let digest = (is_whole && (self.options.save || may_compare && !is_settled)).then(|| {
-            let records = self.results.records.sorted().map(|stored| &stored.value);
-            others::digest(
-                &work.changes,
-                records,
-                self.results.outputs.as_ref(),
-                self.options.take_over.is_some(),
-            )
-        });
+        let digest = (is_whole && (self.options.purpose.may_save() || may_compare && !is_settled))
+            .then(|| {
+                let records = self.results.records.sorted().map(|stored| &stored.value);
+                others::digest(
+                    &work.changes,
+                    records,
+                    self.results.outputs.as_ref(),
+                    self.context.findings.take_over.is_some(),
+                )
+            });
 
         let (undone, warnings) = self.undone_work(job_order, work);
         let seen = ObservedJobs {
@@ -179,7 +182,7 @@ impl PlanRun<'_> {
         own: &PlannedWork,
     ) -> BTreeMap<CommitRelation, Touched<'a>> {
         let changes = own.changes.iter().filter(|it| it.needs_consent());
-        let branch = self.options.branch.as_ref();
+        let branch = self.context.findings.branch.as_ref();
         let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
         let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
         let records = nodes.filter_map(|it| self.results.records.get(it));

@@ -11,7 +11,7 @@ impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
     pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
-        let nodes = match &self.options.branch {
+        let nodes = match &self.context.findings.branch {
             // The records that a branch leaves out fit its text, except those of others.
             Some(branch) => graph.checked_nodes(branch.foreign.keys(), |_| false),
             None => graph.checked_nodes([], |node| self.results.left_out.contains(node)),

@@ -5,14 +5,13 @@
 use super::PlanRun;
 use crate::evaluator::rounds::DigestScope;
 use crate::graph::plan_scope::{PlanScope, is_covered_by_revision};
-use crate::options::RunGoal;
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
     pub(super) async fn add_digests(&self, plan: &mut Plan) -> Result<(), RunError> {
-        if !self.options.save || self.options.goal == RunGoal::Drift {
+        if !self.options.purpose.may_save() {
             return Ok(());
         }
         let (graph, results) = (&*self.context.graph, &self.results);

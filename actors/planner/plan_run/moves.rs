@@ -83,11 +83,11 @@ impl PlanRun<'_> {
         // An older job would go on to record edges to the old addresses. A plan of the whole root
         // is made again after that job, so until then its moves can stay in memory.
         let older = self.awaited_applies();
-        let is_whole =
-            matches!(self.options.selection, Selection::All) && self.options.branch.is_none();
+        let is_whole = matches!(self.options.selection, Selection::All)
+            && self.context.findings.branch.is_none();
         if let Some(older) = older
             .first()
-            .filter(|_| !is_whole && self.options.writes == WritePolicy::All)
+            .filter(|_| !is_whole && self.context.findings.write_policy == WritePolicy::All)
         {
             return Err(others::refusal(older, &self.context.graph.spelling));
         }

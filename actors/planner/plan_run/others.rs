@@ -135,7 +135,7 @@ impl PlanRun<'_> {
         let job_order = self
             .context
             .job_order()
-            .filter(|_| self.options.apply_follows);
+            .filter(|_| self.options.purpose.applies());
         let applies_in_parts = job_order
             .is_some_and(|job_order| job_order.applies_in_parts(self.options.lock_timeout));
         let (older, rest) = match job_order {

@@ -22,8 +22,9 @@ pub(in crate::planner) async fn find_drift(
     context: &RunContext,
     inbox: Inbox,
     first_actor: u64,
-    FindDrift { options, limit }: FindDrift,
+    FindDrift(options): FindDrift,
 ) -> Result<Drift, RunError> {
+    let limit = options.drift_limit;
     let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
     let recorded = run.results.records.clone();
     let mut planned = Vec::new();
@@ -50,7 +51,7 @@ pub(in crate::planner) async fn find_drift(
         drifted.outside_change = change.await.map(Box::new);
     }
 
-    if report.is_drift() && run.options.is_state_temporary {
+    if report.is_drift() && run.context.findings.is_state_temporary {
         warnings.push(format!(
             "pravo has no state here yet, so this drift is not recorded, and a quick plan may miss \
              it; {} records it",

@@ -40,7 +40,7 @@ impl PlanRun<'_> {
     pub(super) async fn take_requests(&mut self) -> Result<(), RunError> {
         let moves = self.moves(|_| true)?;
         self.check_occupied(&moves)?;
-        for address in &self.options.replace {
+        for address in &self.replaced {
             self.check_replacement(address, &moves)?;
         }
         self.move_records(moves).await
@@ -91,8 +91,7 @@ impl PlanRun<'_> {
     /// Fails if a resource that is to be replaced was left as it is.
     pub(super) fn refuse_held_replacements(&self) -> Result<(), RunError> {
         match self
-            .options
-            .replace
+            .replaced
             .iter()
             .find(|address| self.results.held.contains(*address))
         {

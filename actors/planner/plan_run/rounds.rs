@@ -68,7 +68,8 @@ impl PlanRun<'_> {
             };
             Some((decl.address.clone(), value))
         };
-        let indexes = (0..self.answered.len()).filter(|at| self.options.save && self.answered[*at]);
+        let indexes = (0..self.answered.len())
+            .filter(|at| self.options.purpose.may_save() && self.answered[*at]);
         indexes.filter_map(value).collect()
     }
 

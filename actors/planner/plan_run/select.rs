@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 impl PlanRun<'_> {
     /// Notes the nodes and records that this plan leaves out.
     pub(super) fn select(&mut self) -> Result<(), RunError> {
-        if let Some(branch) = &self.options.branch {
+        if let Some(branch) = &self.context.findings.branch {
             let left_out = self.outside_of(branch)?;
             return self.leave_out(left_out, "-base");
         }
@@ -99,12 +99,7 @@ impl PlanRun<'_> {
         let graph = &self.context.graph;
         left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
 
-        if let Some(address) = self
-            .options
-            .replace
-            .iter()
-            .find(|at| left_out.contains(*at))
-        {
+        if let Some(address) = self.replaced.iter().find(|at| left_out.contains(*at)) {
             return Err(RunError::failed(format!(
                 "-replace {}: {flag} leaves it out of the plan",
                 self.spell(address)

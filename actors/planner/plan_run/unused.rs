@@ -12,7 +12,7 @@ impl PlanRun<'_> {
     pub(super) async fn mark_unused_answers(&self, changes: &mut [Change]) -> Result<(), RunError> {
         let graph = &self.context.graph;
         let is_hidden = graph.conventions.hides_unused_answers;
-        let may_be_applied = self.options.save || self.options.apply_follows;
+        let may_be_applied = self.options.purpose.may_save() || self.options.purpose.applies();
         let is_recorded = self.options.refresh == Refresh::All;
         if !is_hidden && (!may_be_applied || is_recorded) {
             return Ok(());

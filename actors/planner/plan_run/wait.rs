@@ -66,7 +66,7 @@ impl PlanRun<'_> {
                 graph.spelling.syntax.word(Term::DependsOn)
             ));
         }
-        (self.options.waiting == Waiting::NeedsSetting).then(|| {
+        (self.options.waiting == Waiting::NeedsSetting && !graph.has_rounds).then(|| {
             format!(
                 "to let it wait until {} is applied, set {}",
                 graph.list(awaited),

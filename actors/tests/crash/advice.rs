@@ -7,6 +7,7 @@
 use super::super::histories::{announced, deeds, through_a_file};
 use super::super::saved_plans::text::{ADDRESSES, Text};
 use super::trouble::{self, Trouble};
+use crate::Findings;
 use crate::testing::World;
 use crate::testing::dice::Dice;
 use crate::testing::estate::Sketch;
@@ -268,14 +269,22 @@ impl<'a> Story<'a> {
             moves::as_planned(&mut loaded.records, &part.plan.carried);
         }
         let patience = Patience::default();
-        let options = Options {
+        let findings = Findings {
             deciding_values: part.as_ref().map(|it| it.plan.deciding_values.clone()),
+            ..Findings::default()
+        };
+        let options = Options {
             patience: patience.clone(),
             ..self.world.options(false)
         };
-        let running =
-            self.world
-                .start_as(&self.sketch, Arc::clone(life), locker, options, loaded)?;
+        let running = self.world.start_as(
+            &self.sketch,
+            Arc::clone(life),
+            locker,
+            options,
+            findings,
+            loaded,
+        )?;
         let session = Arc::new(running.session);
 
         let (plan, later) = match part {

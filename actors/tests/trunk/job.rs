@@ -10,6 +10,7 @@ use crate::{
     HistoryGap, LoadedState, Options, PluginInfo, Replay, RunError, Session, SkippedEffects,
     StateParts, TrunkOptions, codes,
 };
+use crate::{Findings, RunPurpose};
 use pravo_model::transaction::Commit;
 use pravo_model::{ClockAndRng, Holder, HostId, ProcessStatus};
 use pravo_store::Processes;
@@ -171,7 +172,7 @@ impl Job {
         };
         let options = Options {
             lock_timeout: Duration::from_secs(if may_wait { 86_400 } else { 0 }),
-            apply_follows: true,
+            purpose: RunPurpose::Apply,
             trunk: Some(TrunkOptions {
                 ancestry: Arc::new(order),
                 is_unattended: true,
@@ -290,13 +291,13 @@ impl Command {
         let state_parts = StateParts::for_plan(&self.options, &self.holder);
 
         let loaded = World::load(&locker, state_parts)?;
-        let options = Options {
+        let findings = Findings {
             skipped: self.skipped(&loaded).map(Arc::new),
-            ..self.options.clone()
+            ..Findings::default()
         };
 
         let own = self.commits.last().unwrap();
-        let running = world.start_as(own, life, locker, options, loaded)?;
+        let running = world.start_as(own, life, locker, self.options.clone(), findings, loaded)?;
         let plan = running.session.plan()?;
         if plan
             .warnings

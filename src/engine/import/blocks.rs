@@ -9,7 +9,7 @@ use crate::kind::Variables;
 use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
-use pravo_actors::{ConfigGenerator, Options, Session, WritePolicy};
+use pravo_actors::{ConfigGenerator, Options, RunPurpose, Session};
 use pravo_model::{Address, Block, Data, Step};
 use pravo_plan::saved::Selection;
 use pravo_spec::CachedConfig;
@@ -90,9 +90,8 @@ fn import(
     let (results, received) = crossbeam_channel::unbounded();
     let options = Options {
         selection: Selection::Only(targets.iter().cloned().collect()),
-        writes: WritePolicy::Nothing,
-        must_last: false,
-        will_write: false,
+        purpose: RunPurpose::Show,
+        read_only: true,
         lock_timeout: given.lock_timeout,
         generator: Some(ConfigGenerator {
             targets: targets.clone(),

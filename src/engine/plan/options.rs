@@ -3,7 +3,7 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::{Options, RunGoal, TrunkOptions, Waiting, WritePolicy};
+use pravo_actors::{Options, RunGoal, RunPurpose, TrunkOptions, Waiting};
 use pravo_model::Address;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
@@ -186,21 +186,9 @@ impl PlanOptions {
 
     /// Returns the options of the actors.
     pub(crate) fn for_session(&self, context: &Context, lock_timeout: Duration) -> Options {
-        let purpose = self.allowed_purpose();
-        let writes = if self.read_only {
-            WritePolicy::Nothing
-        } else if purpose.can_be_applied() {
-            WritePolicy::All
-        } else {
-            WritePolicy::AllIfAllowed
-        };
-        let must_last = match purpose {
-            Purpose::Show => false,
-            Purpose::Confirm => context.storage.wants_seal(),
-            _ => true,
-        };
-
         Options {
+            purpose: self.allowed_purpose().into(),
+            read_only: self.read_only,
             goal: match (self.destroy, self.refresh_only) {
                 (true, _) => RunGoal::Destroy,
                 (false, true) => RunGoal::RefreshOnly,
@@ -216,11 +204,6 @@ impl PlanOptions {
             replace: self.replace.clone(),
             selection: self.selection.clone(),
             explain: self.include_skipped,
-            save: purpose.can_be_saved(),
-            apply_follows: matches!(purpose, Purpose::Apply | Purpose::Confirm),
-            writes,
-            must_last,
-            will_write: matches!(purpose, Purpose::Store | Purpose::Apply),
             records_refresh: self.records_refresh(context),
             lock_timeout,
             family_timeout: self.family_timeout,
@@ -262,9 +245,23 @@ pub enum Purpose {
     Any,
 }
 
+#[doc(hidden)]
+impl From<Purpose> for RunPurpose {
+    fn from(purpose: Purpose) -> Self {
+        match purpose {
+            Purpose::Show => Self::Show,
+            Purpose::Save => Self::Save,
+            Purpose::Store => Self::Store,
+            Purpose::Apply => Self::Apply,
+            Purpose::Confirm => Self::Confirm,
+            Purpose::Any => Self::Any,
+        }
+    }
+}
+
 impl Purpose {
     pub(super) fn can_be_saved(self) -> bool {
-        matches!(self, Self::Save | Self::Store | Self::Any)
+        RunPurpose::from(self).may_save()
     }
 
     pub(crate) fn can_be_applied(self) -> bool {

@@ -105,7 +105,6 @@ pub(super) fn check_saved(
     late_states::ask_for(pending_run.context, &plan, records, installed);
     pending_run.context.check_outputs(location, true)?;
 
-    pending_run.options.deciding_values = Some(plan.deciding_values.clone());
     Ok(has_moved_records.then_some(plan))
 }
 

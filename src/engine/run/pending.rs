@@ -3,14 +3,15 @@
 //! The order matters: a wrong specification, a missing provider and a stale plan are all found
 //! before a new state is created.
 
+use super::access::{self, Preparation, SealStatus};
 use super::{StartMode, branch, checkout, skipped};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::OpenedState;
 use crate::providers::{installer, refuse_legacy_sources, sources, used_types};
 use pravo_actors::{
-    LoadedState, Options, PluginInfo, Processes, RunError, StateParts, TrunkOptions, Waiting,
-    WritePolicy, recovery,
+    Findings, LoadedState, Options, PluginInfo, Processes, RunError, RunGoal, SkippedEffects,
+    StateParts, TrunkOptions, WritePolicy, recovery,
 };
 use pravo_model::policy::Role;
 use pravo_model::{Event, Severity, Spelling};
@@ -31,11 +32,13 @@ pub(super) struct PendingRun<'a> {
     pub(super) spelling: Spelling,
     /// True if the moves of a killed command are finished only in `loaded`.
     pub(super) has_unfinished_moves: bool,
+    write_policy: WritePolicy,
     mode: StartMode<'a>,
 }
 
 /// The things that the checks have found on their way.
 pub(super) struct StartChecks {
+    pub(super) findings: Findings,
     pub(super) installed: BTreeMap<String, PluginInfo>,
     pub(super) processes: Processes,
 
@@ -50,16 +53,12 @@ impl<'a> PendingRun<'a> {
         context: &'a Context,
         specification: CachedConfig,
         opened: OpenedState,
-        mut options: Options,
+        options: Options,
         mode: StartMode<'a>,
     ) -> Result<Self, Error> {
         let spelling = specification.spelling();
         if let Some(types) = specification.declarations().types.clone() {
             context.emit(&Event::FolderLoaded { types });
-        }
-
-        if options.waiting == Waiting::NeedsSetting && specification.settings().rounds {
-            options.waiting = Waiting::Allowed;
         }
 
         let state_parts = if mode.will_plan() {
@@ -70,33 +69,20 @@ impl<'a> PendingRun<'a> {
         let reader = context.locker(opened.state.clone());
         let mut loaded = context.wait(LoadedState::read(&reader, state_parts))?;
 
+        let mut write_policy = access::write_policy(&options, seal_status(context, &opened));
         let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
 
         // A killed move can leave a record at both addresses, and the old one would look removed
         // from the configuration. A plan that may not write finishes the move in memory only.
-        if has_unfinished_moves && carries_writes(&specification) {
+        if has_unfinished_moves && specification.declarations().conventions.carries_writes {
             moves::as_finished(&mut loaded.records);
         } else if has_unfinished_moves {
-            let locker = locker_for(context, &specification, &opened, &mut options)?;
-            context.wait(loaded.finish_moves(
-                &locker,
-                state_parts,
-                &mut options.writes,
-                &spelling,
-            ))?;
+            let locker = locker_for(context, &specification, &opened, &options, write_policy)?;
+            write_policy =
+                context.wait(loaded.finish_moves(&locker, state_parts, write_policy, &spelling))?;
             has_unfinished_moves = false;
         }
 
-        // The state has no lineage yet. The plan names its place instead, so that nobody applies it
-        // to the state of another environment.
-        options.is_state_temporary = opened.is_temporary;
-        if opened.is_temporary && options.save {
-            let backend = specification.settings().backend.as_ref();
-            options.take_over = backend.map(|it| PendingTakeOver {
-                place: it.place.digest(),
-                lineage: None,
-            });
-        }
         if loaded.records.is_empty() && mode.will_plan() {
             report_empty_state(context, specification.settings());
         }
@@ -109,12 +95,12 @@ impl<'a> PendingRun<'a> {
             loaded,
             spelling,
             has_unfinished_moves,
+            write_policy,
             mode,
         })
     }
 
-    /// Checks the specification, the providers, and a saved plan or a branch. What the actors need
-    /// of the results goes into the options.
+    /// Checks the specification, the providers, and a saved plan or a branch.
     pub(super) fn check(&mut self) -> Result<StartChecks, Error> {
         self.check_specification()?;
         let unrecovered = self.check_recovery_files()?;
@@ -122,28 +108,51 @@ impl<'a> PendingRun<'a> {
 
         let mut baseline = Baseline::default();
         let mut plan_with_moved_records = None;
+        let mut deciding_values = None;
         let mut is_of_commit = matches!(self.mode, StartMode::Whole);
         if let StartMode::Saved(must_be_current) = self.mode {
             let plan = must_be_current();
             is_of_commit = !plan.is_destroy() && (plan.seen.is_whole || plan.seen.is_selected);
+            deciding_values = Some(plan.deciding_values.clone());
             plan_with_moved_records = checkout::check_saved(self, plan, &installed)?;
         } else {
             baseline = Baseline::of(self.loaded.records.clone());
         }
 
-        if let StartMode::Branch(reference) = self.mode {
-            self.options.branch = Some(Arc::new(branch::compare(self, reference)?));
-        }
-        if is_of_commit {
-            self.replay_skipped_commits()?;
-        }
+        let branch = match self.mode {
+            StartMode::Branch(reference) => Some(branch::compare(self, reference)?),
+            _ => None,
+        };
+        let skipped = if is_of_commit {
+            self.replay_skipped_commits()?
+        } else {
+            None
+        };
 
         Ok(StartChecks {
+            findings: Findings {
+                write_policy: self.write_policy,
+                is_state_temporary: self.opened.is_temporary,
+                take_over: self.pending_take_over(),
+                branch,
+                skipped: skipped.map(Arc::new),
+                deciding_values,
+            },
             installed,
             processes,
             baseline,
             plan_with_moved_records,
             unrecovered,
+        })
+    }
+
+    /// A temporary state has no lineage yet. A saved plan names its place instead, so that nobody
+    /// applies it to the state of another environment.
+    fn pending_take_over(&self) -> Option<PendingTakeOver> {
+        let backend = self.specification.settings().backend.as_ref()?;
+        (self.opened.is_temporary && self.options.purpose.may_save()).then(|| PendingTakeOver {
+            place: backend.place.digest(),
+            lineage: None,
         })
     }
 
@@ -163,7 +172,10 @@ impl<'a> PendingRun<'a> {
         let Err(error) = files.check(&self.opened.state, &self.loaded) else {
             return Ok(None);
         };
-        if self.options.apply_follows || self.options.save || !self.mode.will_plan() {
+        let purpose = self.options.purpose;
+        let is_kept =
+            purpose.applies() || purpose.may_save() || self.options.goal == RunGoal::Drift;
+        if is_kept || !self.mode.will_plan() {
             return Err(error.into());
         }
 
@@ -209,7 +221,7 @@ impl<'a> PendingRun<'a> {
     }
 
     /// Replays the commits that a job skips, unless it has no number and asks a person.
-    fn replay_skipped_commits(&mut self) -> Result<(), Error> {
+    fn replay_skipped_commits(&mut self) -> Result<Option<SkippedEffects>, Error> {
         let holder = self.context.holder();
         let is_saved = !self.mode.will_plan();
         let is_ranked = holder.commit.is_some() || holder.sequence.is_some();
@@ -217,7 +229,7 @@ impl<'a> PendingRun<'a> {
         let Some(trunk) = trunk
             .filter(|it| is_ranked && (it.is_unattended || is_saved || holder.sequence.is_some()))
         else {
-            return Ok(());
+            return Ok(None);
         };
 
         let newest = match self.loaded.newest() {
@@ -231,18 +243,17 @@ impl<'a> PendingRun<'a> {
             ..trunk.clone()
         };
         let Some(mut skipped) = skipped::replay(self, trunk, &newest)? else {
-            return Ok(());
+            return Ok(None);
         };
 
         if is_saved || self.options.limit.is_some() {
             skipped.follow_nothing();
         }
         // By now the roots before this one have dropped outputs that the skipped commits read.
-        if self.options.apply_follows && self.context.is_one_of_many_roots() {
+        if self.options.purpose.applies() && self.context.is_one_of_many_roots() {
             skipped.trust_destroys();
         }
-        self.options.skipped = Some(Arc::new(skipped));
-        Ok(())
+        Ok(Some(skipped))
     }
 }
 
@@ -262,48 +273,32 @@ fn report_empty_state(context: &Context, settings: &Settings) {
     }
 }
 
-/// Returns true if a plan of this root leaves its writes to the apply.
-pub(super) fn carries_writes(specification: &CachedConfig) -> bool {
-    specification.declarations().conventions.carries_writes
-}
-
-/// Returns true if the run must leave the backend as it is, until somebody applies its plan.
-pub(super) fn writes_later(specification: &CachedConfig, options: &Options) -> bool {
-    carries_writes(specification) && !options.will_write
-}
-
-/// Returns the locker of a run, and creates the state if the run writes. A run that need not write
-/// becomes read-only where it may not.
+/// Returns the locker of a run, and creates the state if the run writes.
 pub(super) fn locker_for(
     context: &Context,
     specification: &CachedConfig,
     opened: &OpenedState,
-    options: &mut Options,
+    options: &Options,
+    policy: WritePolicy,
 ) -> Result<Locker, Error> {
     let state = opened.state.clone();
-    let waits = writes_later(specification, options) && !options.records_refresh;
-    let writes = &mut options.writes;
-
-    // A refresh must not put plain values into a state that is meant to be encrypted.
-    let awaits_seal = !state.is_sealed() && context.storage.wants_seal();
-    if *writes != WritePolicy::All && (awaits_seal || !may_write(opened)) {
-        *writes = WritePolicy::Nothing;
+    if policy == WritePolicy::Nothing {
+        return Ok(context.locker(state));
     }
 
-    match writes {
-        WritePolicy::Nothing => Ok(context.locker(state)),
-        _ if opened.is_temporary && !options.will_write => Ok(context.locker(state)),
-        _ if waits && !awaits_seal && may_write(opened) => {
-            Ok(context.locker(state.for_writing_later()))
-        }
-        _ => context.storage.writer(state),
+    let conventions = specification.declarations().conventions;
+    let seal = seal_status(context, opened);
+    match access::preparation(options, conventions, seal, opened.is_temporary) {
+        Preparation::Never => Ok(context.locker(state)),
+        Preparation::BeforeApply => Ok(context.locker(state.for_writing_later())),
+        Preparation::BeforePlan => context.storage.writer(state),
     }
 }
 
-/// Returns false for a mere reader of a sealed state.
-pub(super) fn may_write(opened: &OpenedState) -> bool {
-    opened
-        .seal
-        .as_ref()
-        .is_none_or(|seal| seal.acting_as(Role::Writer).is_ok())
+pub(super) fn seal_status(context: &Context, opened: &OpenedState) -> SealStatus {
+    match &opened.seal {
+        Some(seal) if seal.acting_as(Role::Writer).is_err() => SealStatus::ReadOnly,
+        _ if !opened.state.is_sealed() && context.storage.wants_seal() => SealStatus::Awaited,
+        _ => SealStatus::Writable,
+    }
 }

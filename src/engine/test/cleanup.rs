@@ -4,6 +4,7 @@ use super::script::PreparedRun;
 use super::states::CleanupManifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
+use pravo_actors::RunPurpose;
 use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
 use pravo_model::mock::is_mock;
 use pravo_model::{Address, Diagnostic, Mode, ProcessStatus};
@@ -162,7 +163,7 @@ impl Runner<'_> {
     ) -> Result<usize, Error> {
         let root = CachedConfig::load(prepared.options.clone(), None)?;
         let options = Options {
-            apply_follows: true,
+            purpose: RunPurpose::Apply,
             ..options
         };
         let run = run::start(

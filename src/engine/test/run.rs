@@ -7,6 +7,7 @@ use crate::context::Context;
 use crate::kind::OpenedState;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
+use pravo_actors::RunPurpose;
 use pravo_actors::{ApplyOptions, Options, RunGoal, Session, Waiting};
 use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_model::{Address, Diagnostic, Mode};
@@ -264,7 +265,11 @@ fn options_of(step: &Step, is_first: bool) -> Options {
         } else {
             Selection::Only(written.targets)
         },
-        apply_follows: step.applies,
+        purpose: if step.applies {
+            RunPurpose::Apply
+        } else {
+            RunPurpose::Write
+        },
         waiting: if step.applies {
             Waiting::Allowed
         } else {

@@ -250,6 +250,7 @@ fn directory(config: &str) -> (tempfile::TempDir, Options) {
             version: "3.9.0".into(),
         }],
         reattach: None,
+        files: Default::default(),
         lock_file: crate::lock::LockFile::Own,
         command_hints: Default::default(),
         checksums: None,

@@ -37,6 +37,7 @@ impl Root {
 
     fn options(&self, tags: &[&str]) -> LoadOptions {
         LoadOptions {
+            files: Default::default(),
             terraform: None,
             test: None,
             called: None,

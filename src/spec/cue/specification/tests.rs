@@ -513,6 +513,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         None => ("", script.as_str()),
     };
     let options = LoadOptions {
+        files: Default::default(),
         terraform: None,
         test: None,
         called: None,

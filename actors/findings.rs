@@ -1,0 +1,27 @@
+//! What the caller has found out about the state and the checkout before a session starts.
+
+use crate::branch::Branch;
+use crate::graph::SkippedEffects;
+use crate::writes::WritePolicy;
+use pravo_model::Address;
+use pravo_plan::{DecidingValue, PendingTakeOver};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The facts that a session gets beside its [`Options`](crate::Options).
+#[derive(Debug, Default)]
+pub struct Findings {
+    /// What a plan may write to this state.
+    pub write_policy: WritePolicy,
+    /// True if the records are Terraform's, read into memory. No state has their lineage.
+    pub is_state_temporary: bool,
+    /// The take-over that the apply of a saved plan has to make.
+    pub take_over: Option<PendingTakeOver>,
+    /// The edits of the branch, if only those are planned.
+    pub branch: Option<Branch>,
+    /// The effects of the commits since the last finished job, if there may be any.
+    pub skipped: Option<Arc<SkippedEffects>>,
+    /// For the apply of a saved plan: the values that decide which nodes exist. The records stand
+    /// in for all others, as they do in a destroy.
+    pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
+}
