@@ -30,3 +30,5 @@ pub const BEYOND_SAVED_PLAN: &str = "beyond-saved-plan";
 pub const ACCESS_DENIED: &str = "access-denied";
 /// A recovery file has records that the state lacks.
 pub const UNRECOVERED: &str = "unrecovered";
+/// A provider can't plan a resource, although the changes that it has waited for are applied.
+pub const STILL_MISSING: &str = "still-missing";

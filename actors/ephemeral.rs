@@ -1,8 +1,12 @@
 //! Opens ephemeral resources and calls functions when something reads them. It renews open
 //! resources, and closes them at the end of a plan or apply.
+//!
+//! A password that a resource was given in one round is not drawn again in the next. That needs a
+//! value without a lease: one that is never renewed, and whose close gets nothing to revoke.
 
 use crate::cancellation::Cancellation;
 use crate::diagnostics::{about, not_ready};
+use crate::earlier::EarlierWork;
 use crate::evaluator::client::EvaluatorClient;
 use crate::evaluator::ephemeral::{DropEphemerals, PrepareCall, SetEphemeral};
 use crate::evaluator::state::{EphemeralCall, EphemeralStep};
@@ -13,14 +17,14 @@ use crate::plugin::PluginError;
 use crate::progress::Progress;
 use crate::provider::calls::{CallFunction, CloseEphemeral, OpenEphemeral, RenewEphemeral};
 use crate::provider::{ProviderHandle, Providers};
-use crate::run::{ErrorKind, RunError};
+use crate::run::{ErrorKind, GivenValues, RunError};
 use pravo_model::{Address, ClockAndRng, Data, Diagnostic, Entries, Event, Function, Operation};
 use pravo_plan::UsedEphemeral;
 use pravo_provider::{CallError, Opened};
 use pravo_spec::ResourceType;
 use pravo_spec::arguments;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -38,6 +42,7 @@ pub(crate) struct Ephemerals {
     progress: Rc<Progress>,
     cancellation: Rc<Cancellation>,
     clock: Arc<dyn ClockAndRng>,
+    earlier: Arc<EarlierWork>,
     calls: Calls,
 }
 
@@ -47,6 +52,8 @@ struct Calls {
     /// The results, by the index of the ephemeral value. A second caller waits for the first.
     done: RefCell<BTreeMap<usize, Rc<Mutex<Option<Done>>>>>,
     open: RefCell<Vec<Lease>>,
+    /// The values that stay valid after they are closed.
+    lasting: RefCell<GivenValues>,
     /// The indexes of the values that were needed, each with true if it is deferred to the apply.
     used: RefCell<BTreeMap<usize, bool>>,
     opened: Cell<usize>,
@@ -76,6 +83,7 @@ impl Ephemerals {
         progress: Rc<Progress>,
         cancellation: Rc<Cancellation>,
         clock: Arc<dyn ClockAndRng>,
+        earlier: Arc<EarlierWork>,
     ) -> Self {
         Self {
             graph,
@@ -84,6 +92,7 @@ impl Ephemerals {
             progress,
             cancellation,
             clock,
+            earlier,
             calls: Calls::default(),
         }
     }
@@ -152,6 +161,17 @@ impl Ephemerals {
             .iter()
             .filter_map(describe)
             .collect()
+    }
+
+    /// Returns the values that these nodes have read, and that a later round can still use.
+    pub(crate) fn given_to<'a>(&self, nodes: impl Iterator<Item = &'a Address>) -> GivenValues {
+        let mut lasting = self.calls.lasting.take();
+        if !lasting.0.is_empty() {
+            let nodes = nodes.filter_map(|it| self.graph.index(it));
+            let read = BTreeSet::from_iter(nodes.flat_map(|it| self.graph.ephemerals_sent_by(it)));
+            lasting.0.retain(|address, _| read.contains(address));
+        }
+        lasting
     }
 
     /// Carries the calls over to the graph of the next round, before that replaces the current one.
@@ -252,6 +272,12 @@ impl Ephemerals {
         resource_type: &ResourceType,
         request: &EphemeralCall,
     ) -> Result<Data, PluginError> {
+        if let Some([config, value]) = self.earlier.ephemerals.0.get(address)
+            && *config == request.config
+        {
+            return Ok(value.clone());
+        }
+
         let Some(now) = &request.provider else {
             return Err(PluginError::refused("it has no provider"));
         };
@@ -276,6 +302,12 @@ impl Ephemerals {
         } = opened.await?;
         self.progress.warn(address, warnings);
         self.calls.opened.set(self.calls.opened.get() + 1);
+        if renew_at.is_none() && private.as_ref().is_none_or(Vec::is_empty) {
+            let given = [request.config.clone(), result.clone()];
+            let mut lasting = self.calls.lasting.borrow_mut();
+            lasting.0.insert(address.clone(), given);
+        }
+
         let (end, ended) = oneshot::channel();
         let keeper = Keeper {
             address: address.clone(),
@@ -332,6 +364,7 @@ impl Ephemerals {
         }
         self.calls.done.borrow_mut().clear();
         self.calls.used.borrow_mut().clear();
+        self.calls.lasting.take();
         self.calls.opened.set(0);
         self.calls.called.set(0);
         if !self.graph.ephemerals.list.is_empty()

@@ -10,6 +10,7 @@
 
 mod applied;
 pub(crate) mod current;
+mod empty_blocks;
 pub(crate) mod ephemerals;
 pub(crate) mod plan_scope;
 pub(crate) mod policy;

@@ -1,16 +1,16 @@
 //! What a session and an apply are asked to do, and the result of an import.
 
+use crate::earlier::EarlierWork;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
 use crate::trunk::TrunkOptions;
 use pravo_model::policy::Approval;
-use pravo_model::{Address, Block, Data, Revision, TransactionId};
+use pravo_model::{Address, Block, Data, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
 use pravo_plan::{Change, Refresh};
 use pravo_store::Patience;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -124,14 +124,10 @@ pub struct Options {
     pub trunk: Option<TrunkOptions>,
     /// The saved plan that this plan may not go beyond.
     pub limit: Option<Arc<SavedPlanData>>,
-    /// The resources that an earlier part of this command has applied, with their revisions. They
-    /// are not changed twice, as `-replace` or a time in their configuration would have it.
-    pub done: Arc<BTreeMap<Address, Revision>>,
+    /// The work of the earlier applies of this command.
+    pub earlier: Arc<EarlierWork>,
     /// The rule for a resource that its provider can't plan yet.
     pub waiting: Waiting,
-    /// The resources that have waited in an earlier round, each with the changes that it waited
-    /// for.
-    pub waited: BTreeMap<Address, Vec<Address>>,
 }
 
 /// Asks a plan for the configurations of imported objects. They are sent at once, since the plan
@@ -217,9 +213,8 @@ impl Default for Options {
             generator: None,
             trunk: None,
             limit: None,
-            done: Arc::default(),
+            earlier: Arc::default(),
             waiting: Waiting::default(),
-            waited: BTreeMap::new(),
         }
     }
 }

@@ -196,7 +196,9 @@ impl Handler<ApplyPlan> for Planner {
 
     fn handle(&mut self, apply: ApplyPlan, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
-            apply_run::apply_plan(context, inbox, first_actor, apply).await
+            let mut outcome = apply_run::apply_plan(context, inbox, first_actor, apply).await?;
+            outcome.ephemerals = context.nodes.ephemerals.given_to(outcome.done.keys());
+            Ok(outcome)
         })
     }
 }

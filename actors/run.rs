@@ -1,6 +1,7 @@
 //! The errors and results of a run.
 
 use crate::codes;
+use pravo_model::Data;
 use pravo_model::diagnostic::shell_word;
 use pravo_model::{
     Address, CommandHints, Diagnostic, LockKind, Outputs, Revision, Severity, Spelling,
@@ -164,6 +165,15 @@ impl RunError {
         self
     }
 
+    /// Gives each of its diagnostics a code.
+    pub(crate) fn with_code(self, code: &'static str) -> Self {
+        let diagnostics = self.diagnostics.into_iter();
+        Self {
+            diagnostics: diagnostics.map(|it| it.with_code(code)).collect(),
+            ..self
+        }
+    }
+
     /// Adds advice on how to forget a resource whose object can't be destroyed.
     pub(crate) fn with_way_to_forget(mut self, address: &Address, spelling: &Spelling) -> Self {
         if let Some(last) = self.diagnostics.last_mut() {
@@ -247,6 +257,17 @@ pub struct Drift {
     pub error: Option<RunError>,
 }
 
+/// The configurations and values of ephemeral resources, by their addresses.
+#[derive(Clone, Default, PartialEq)]
+pub struct GivenValues(pub(crate) BTreeMap<Address, [Data; 2]>);
+
+/// Leaves out the values, which are secrets.
+impl std::fmt::Debug for GivenValues {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.0.keys()).finish()
+    }
+}
+
 /// The result of an apply.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Applied {
@@ -268,6 +289,8 @@ pub struct Applied {
     pub outputs: Outputs,
     /// The nodes whose changes were applied, each with its new revision.
     pub done: BTreeMap<Address, Revision>,
+    /// The ephemeral values that those nodes have read, as far as they stay valid.
+    pub ephemerals: GivenValues,
     /// The names of what is left for the next apply, if anything is.
     pub left: Option<String>,
     /// True if other jobs were running, so that only another plan can tell what is left to do.

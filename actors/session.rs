@@ -398,6 +398,7 @@ fn connect_parts(
         Rc::clone(&progress),
         Rc::clone(&cancellation),
         Arc::clone(&inputs.clock),
+        Arc::clone(&inputs.options.earlier),
     );
 
     let parallelism = inputs.options.parallelism.max(1);

@@ -20,6 +20,7 @@ mod triggers;
 mod unused;
 mod verify;
 
+use crate::earlier::EarlierWork;
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
 use crate::named_files::NamedFiles;
@@ -27,7 +28,7 @@ use crate::options::{RunGoal, RunPurpose};
 use crate::record_index::RecordIndex;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
-use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Revision, Term, Time};
+use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Term, Time};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
@@ -77,8 +78,7 @@ pub(crate) struct PlanInput {
     pub(crate) full: bool,
     pub(crate) purpose: RunPurpose,
     pub(crate) goal: RunGoal,
-    /// The resources that an earlier part of this command has applied, with their revisions.
-    pub(crate) done: Arc<BTreeMap<Address, Revision>>,
+    pub(crate) earlier: Arc<EarlierWork>,
 }
 
 impl PlanInput {
@@ -96,7 +96,7 @@ impl PlanInput {
             full: false,
             purpose: RunPurpose::Show,
             goal: RunGoal::Match,
-            done: Arc::default(),
+            earlier: Arc::default(),
         }
     }
 }

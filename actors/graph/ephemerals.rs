@@ -1,8 +1,8 @@
 //! Ephemeral resources and function calls, together with their schemas.
 
-use super::{PluginInfo, TypedSchema};
+use super::{PluginInfo, ResourceGraph, TypedSchema};
 use crate::run::RunError;
-use pravo_model::{Address, Function, Spelling};
+use pravo_model::{Address, Function, Mode, Spelling};
 use pravo_spec::{Declarations, Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -140,6 +140,40 @@ impl Ephemerals {
                 .of(reader)
                 .iter()
                 .any(|index| self.list[*index].is_call())
+    }
+}
+
+impl ResourceGraph {
+    /// Returns the ephemeral resources that a node or its provider reads.
+    pub(crate) fn ephemerals_read_by(&self, node: usize) -> impl Iterator<Item = &Address> {
+        let of_provider = self.ephemerals_of_provider(node);
+        let own = self.ephemerals.of(EphemeralReader::Node(node));
+        self.opened(own.iter().chain(of_provider))
+    }
+
+    /// Returns those whose values a resource may leave in its object. The login of a provider ends
+    /// with the apply.
+    pub(crate) fn ephemerals_sent_by(&self, node: usize) -> impl Iterator<Item = &Address> {
+        let is_resource = self.nodes[node].decl.mode == Mode::Managed;
+        let of_provider = self.ephemerals_of_provider(node);
+        let read = self.ephemerals.of(EphemeralReader::Node(node)).iter();
+        self.opened(read.filter(move |it| is_resource && !of_provider.contains(it)))
+    }
+
+    fn ephemerals_of_provider(&self, node: usize) -> &[usize] {
+        let key = &self.nodes[node].decl.resource_type.provider_key;
+        self.ephemerals.of(EphemeralReader::Instance(key))
+    }
+
+    /// Leaves out the calls of functions, which give the same result each time.
+    fn opened<'a>(
+        &'a self,
+        indexes: impl Iterator<Item = &'a usize>,
+    ) -> impl Iterator<Item = &'a Address> {
+        let values = indexes.map(|index| &self.ephemerals.list[*index]);
+        values
+            .filter(|it| !it.is_call())
+            .map(EphemeralValue::address)
     }
 }
 

@@ -8,12 +8,14 @@
 //! Read next: `actors/evaluator/state/diff.rs` compares the node, and `plan.rs` asks its provider.
 
 use super::plan::{self, NodeInput, PlanGoal, PlanWork, PlannedNode};
+use crate::codes;
 use crate::evaluator::state::{NodeDecision, PublishedValue};
 use crate::evaluator::{CheckAnswer, DiffNode, PublishPlanned};
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use pravo_model::Data;
+use pravo_model::Diagnostic;
 use pravo_plan::propagation::NodeOutcome;
 use pravo_plan::{Action, Reason};
 use std::sync::Arc;
@@ -87,12 +89,30 @@ async fn compare_with_record(
     }
 }
 
-/// Turns the error of a data source into a warning, and lets it keep its recorded answer.
+/// Returns true if an error shows that no server has answered. One that has answered may have said
+/// that the object is gone. The protocol has only text for this, so these are the words of Go.
+fn says_unreachable(error: &Diagnostic) -> bool {
+    const SIGNS: [&str; 8] = [
+        "dial tcp",
+        "connection refused",
+        "connection reset",
+        "no such host",
+        "no route",
+        "unreachable",
+        "timeout",
+        "deadline exceeded",
+    ];
+
+    let text = format!("{} {}", error.message(), error.detail).to_lowercase();
+    error.code() == Some(codes::PROVIDER_NOT_READY) || SIGNS.iter().any(|it| text.contains(it))
+}
+
+/// Lets a data source whose server can't be reached keep its recorded answer, with a warning.
 fn keep_answer_after_error(context: &NodeContext, report: &mut plan::WorkReport) {
     let Err(error) = &report.result else {
         return;
     };
-    if context.cancellation.is_set() {
+    if context.cancellation.is_set() || !error.diagnostics.iter().any(says_unreachable) {
         return;
     }
 

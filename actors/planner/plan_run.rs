@@ -29,6 +29,7 @@ mod select;
 mod sign_in;
 mod start_providers;
 mod stuck;
+mod ties;
 mod undo;
 mod unrecorded;
 mod unused;
@@ -135,8 +136,7 @@ impl<'a> PlanRun<'a> {
             self.prepare_destroy().await?;
         } else {
             warnings = self.plan_declared().await?;
-            self.hold_predecessors();
-            self.hold_used_objects().await?;
+            self.hold_what_belongs_together().await?;
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
 
@@ -154,6 +154,7 @@ impl<'a> PlanRun<'a> {
 
         self.fail_on_node_errors()?;
         self.refuse_held_replacements()?;
+        self.refuse_split_namesakes()?;
 
         // Nothing is destroyed on the word of one evaluation: a second, plain one has to agree.
         if !destroy && !drift {
@@ -196,7 +197,6 @@ impl<'a> PlanRun<'a> {
         // A plan for a part must not harm what it leaves out.
         self.check_branch(&plan).await?;
         self.refuse_stranded_users(&plan)?;
-        self.refuse_split_namesakes(&plan)?;
 
         let of_skipped = self.check_skipped(&plan)?;
         self.check_limit(&plan)?;
@@ -279,7 +279,7 @@ impl<'a> PlanRun<'a> {
 
         // An apply may plan several times. `-replace` must not replace its object in each round.
         let mut replaced = requests::replaced(&options.replace, &context.graph, &records);
-        replaced.retain(|it| !options.done.contains_key(it));
+        replaced.retain(|it| !options.earlier.revisions.contains_key(it));
         let request = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = replaced.iter().map(request).collect();
 
@@ -403,7 +403,7 @@ impl<'a> PlanRun<'a> {
             full: self.options.full,
             purpose: self.options.purpose,
             goal: self.options.goal,
-            done: Arc::clone(&self.options.done),
+            earlier: Arc::clone(&self.options.earlier),
         }
     }
 

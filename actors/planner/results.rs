@@ -39,6 +39,8 @@ pub(super) struct PlanResults {
     pub(super) held: BTreeSet<Address>,
     /// Those of them that their providers can't plan yet.
     pub(super) waiting: BTreeMap<Address, WaitingNode>,
+    /// One sentence for each change that comes a round before something that it belongs to.
+    pub(super) split: BTreeSet<String>,
     /// The records that the held records depend on.
     pub(super) used_by_held: BTreeSet<Address>,
     /// The containers that were open in any round, with the nodes that they waited for.
@@ -98,6 +100,7 @@ impl PlanResults {
             unrecorded: None,
             held: BTreeSet::new(),
             waiting: BTreeMap::new(),
+            split: BTreeSet::new(),
             used_by_held: BTreeSet::new(),
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),

@@ -486,6 +486,7 @@ impl Sketch {
                 inside.iter().any(|inside| read.contains(inside))
             };
             OpenContainer {
+                shared: Default::default(),
                 undecided: pravo_spec::Undecided::Resources,
                 path: maybe.path.map(address),
                 waits_for: vec![address(maybe.on.0)],
@@ -512,6 +513,7 @@ impl Sketch {
             source: SOURCE.into(),
             version: None,
             position: None,
+            is_empty_in_module: false,
         };
         keys.map(decl).collect()
     }

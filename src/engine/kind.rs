@@ -8,6 +8,7 @@ pub(crate) mod folder;
 
 pub(crate) use pravo_spec::terraform::Variables;
 
+use crate::backend::local_file;
 use crate::context::{Context, ContextGuard, RootKind};
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
@@ -139,6 +140,16 @@ impl Context {
         access: StateAccess,
         declared: Option<&Declarations>,
     ) -> Result<OpenedState, Error> {
+        let tfstate = settings
+            .backend
+            .as_ref()
+            .and_then(|it| it.place.tfstate.as_ref());
+        if let Some(place) = tfstate.filter(|it| it.is_local())
+            && matches!(access, StateAccess::Save | StateAccess::Write)
+        {
+            local_file::require_regular(&self.storage, place)?;
+        }
+
         let (state, seal) = self.storage.open_with_seal(&settings.state)?;
         let stored = OpenedState {
             state,

@@ -17,7 +17,7 @@ mod successor;
 pub use keep::SaveOptions;
 pub(crate) use options::FAMILY_TIMEOUT;
 pub use options::{PlanOptions, Purpose};
-pub(crate) use rounds::{EarlierRounds, MAX_ROUNDS};
+pub(crate) use rounds::{EarlierRounds, MAX_ROUNDS, rest_is_cancelled, while_provider_catches_up};
 pub(crate) use successor::has_finished_job;
 
 use crate::applied::Applied;
@@ -31,8 +31,8 @@ use crate::run::policies::{self, NamedRules};
 use crate::state::{publish_after, publish_after_apply, publish_during};
 use crate::{search, stored};
 use pravo_actors::{ApplyOptions, Options};
-use pravo_model::Event;
 use pravo_model::policy::GrantedApprovals;
+use pravo_model::{Diagnostic, Event};
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
@@ -95,6 +95,8 @@ pub struct Planned {
     /// True if any time may have passed since the plan was made.
     has_paused: bool,
     has_emitted_overlaps: bool,
+    /// True if the caller makes the further rounds that the options or the root ask for.
+    may_go_on: bool,
     // Fields are dropped in their order, and the run has to end before its context does.
     pub(crate) run: Run,
     pub(crate) context: ContextGuard,
@@ -135,6 +137,7 @@ impl Planned {
             stage: PolicyStage::Unchecked,
             has_paused: false,
             has_emitted_overlaps: false,
+            may_go_on: false,
             run,
             context,
         };
@@ -219,6 +222,7 @@ impl Planned {
         // The old records need not stay in memory.
         self.run.baseline = Default::default();
 
+        let is_due = self.is_next_round_due();
         let plan = self.document.saved.plan;
         self.context.emit(&Event::ApplyStarting {
             is_empty: plan.is_empty(),
@@ -227,8 +231,8 @@ impl Planned {
         let expected = Applied::expected(&plan, &self.context.command_hints());
         let open = (!plan.postponed.open.is_empty()).then(|| plan.postponed.open.join("; "));
 
-        // Only the policies of a further round need the changes, which the apply takes.
-        let mut work = self.earlier;
+        // Only a further round needs the changes, which the apply takes.
+        let mut earlier = self.earlier;
         let mut changes = Vec::new();
         if self.options.may_have_rounds() || plan.postponed.may_need_round() {
             changes.extend(plan.changes.iter().filter(|it| it.needs_consent()).cloned());
@@ -236,7 +240,7 @@ impl Planned {
         let rules = self.run.rules_in_force(&plan)?;
 
         let waiting = plan.postponed.waiting.clone();
-        let wants_rounds = self.run.wants_rounds;
+        let added_rules = Vec::from_iter(plan.policies.iter().filter_map(|it| it.after.clone()));
         let outcome = self.run.apply_and_publish(admitted, plan, publish_during);
         drop(self.run);
         if let Err(error) = &outcome
@@ -247,24 +251,21 @@ impl Planned {
 
         let publish =
             |result| publish_after_apply(self.context.folder(), result, self.options.lock_timeout);
-        let mut outcome =
-            outcome.or_else(|error| publish_after(self.context.folder(), Err(error)))?;
+        let outcome = outcome.or_else(|error| publish_after(self.context.folder(), Err(error)))?;
 
-        let done = std::mem::take(&mut outcome.done);
-        changes.retain(|change| done.contains_key(&change.address));
+        Arc::make_mut(&mut earlier.work).add(&changes, &outcome);
+        changes.retain(|change| outcome.done.contains_key(&change.address));
         if !changes.is_empty() {
-            work.rules.extend(rules);
+            earlier.rules.extend(rules);
         }
-        work.changes.extend(changes);
-        Arc::make_mut(&mut work.revisions).extend(done);
-        work.began = Some(self.context.began);
+        earlier.changes.extend(changes);
+        earlier.added_rules.extend(added_rules);
+        earlier.began = Some(self.context.began);
 
         let next = match open.or_else(|| outcome.left.clone()) {
             _ if outcome.plans_again => NextRound::PlanAfterWait,
             Some(rest) => {
-                work.waited.extend(waiting);
-                let is_due =
-                    wants_rounds || !work.waited.is_empty() || self.options.leaves_no_work();
+                Arc::make_mut(&mut earlier.work).waited.extend(waiting);
                 NextRound::PlanOfRest { rest, is_due }
             }
             None => NextRound::Nothing,
@@ -272,7 +273,7 @@ impl Planned {
         Ok(Round {
             applied: publish(expected.finish(outcome))?,
             next,
-            work,
+            work: earlier,
         })
     }
 
@@ -318,8 +319,38 @@ impl Planned {
     }
 
     fn admit(&mut self) -> Result<ApplyOptions, Error> {
+        if !self.may_go_on || !self.is_next_round_due() && !self.options.offers_rounds {
+            self.refuse_split()?;
+        }
+
         let approved = self.run.approvals_of_caller(GrantedApprovals::Unstored)?;
         self.judge()?.admit(approved)
+    }
+
+    /// Returns true if the command has to make another round for the work that this plan leaves.
+    fn is_next_round_due(&self) -> bool {
+        self.run.wants_rounds
+            || self.options.leaves_no_work()
+            || !self.earlier.work.waited.is_empty()
+            || !self.document.plan().postponed.waiting.is_empty()
+    }
+
+    /// Fails if the plan is right only when the same command applies its next round too.
+    fn refuse_split(&self) -> Result<(), Error> {
+        let split = &self.document.plan().postponed.split;
+        if split.is_empty() {
+            return Ok(());
+        }
+
+        let error = Diagnostic::error(format!(
+            "one command has to apply this plan and the next: {}",
+            split.join("; ")
+        ));
+        Err(Error::Failed(vec![error.with_help(format!(
+            "set {}, and run {} without a saved plan",
+            self.context.syntax.rounds_setting(),
+            self.context.command("apply")
+        ))]))
     }
 
     fn emit_warnings(&self) {
@@ -393,19 +424,22 @@ fn start_and_plan(
     given_rules: &NamedRules,
 ) -> Result<(Run, PlanDocument), Error> {
     let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-    let made = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
+    let attempt = |time_left| {
         let session = Options {
             trunk: options.trunk(context),
-            done: Arc::clone(&earlier.revisions),
-            waited: earlier.waited.clone(),
+            earlier: Arc::clone(&earlier.work),
             limit: earlier.limit.clone(),
             ..options.for_session(context, time_left)
         };
 
-        let run = Run::start_from(context, options.base.as_deref(), session, cancel)
+        let mut run = Run::start_from(context, options.base.as_deref(), session, cancel)
             .inspect_err(|error| context.announce_wait(error, time_left))?;
+        run.rules_not_yet_in_force.clone_from(&earlier.added_rules);
         let plan = run.plan_with_policies(given_rules)?;
         Ok((run, plan))
+    };
+    let made = while_provider_catches_up(context, cancel, || {
+        retry::within(timeout, cancel, AttemptScope::OneStep, attempt)
     });
     let (run, mut plan) =
         made.inspect_err(|error| successor::note_failure(context, options, error))?;

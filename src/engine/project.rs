@@ -130,6 +130,15 @@ impl Project {
             .map_err(|error| Error::failed(format!("cannot read {}: {error}", self.root.display())))
     }
 
+    /// Returns the content of an input file. That of a pipe is still there for the next reader.
+    ///
+    /// # Errors
+    /// Fails if it can't be read.
+    #[doc(hidden)]
+    pub fn read_input(&self, path: &Path) -> std::io::Result<Vec<u8>> {
+        self.files().read(&self.root.join(path))
+    }
+
     /// Returns the variables that [`ProjectOptions::inject_vars`] would set now, such as `os`.
     pub fn system_variables(&self) -> Vec<(String, String)> {
         self.platform.system_variables(&self.root)

@@ -40,7 +40,7 @@ use pravo_actors::{
     Applied, ApplyOptions, LastCheck, Options, RunError, Session, SessionInputs, WritePolicy,
 };
 use pravo_model::meta::{Publishing, TfstateSync};
-use pravo_model::policy::Policies;
+use pravo_model::policy::{Policies, Rule};
 use pravo_model::{Address, Data, Event, Mode, Spelling, StateLocation};
 use pravo_plan::saved::PlanInputs;
 use pravo_plan::stale::expected;
@@ -95,6 +95,8 @@ pub(crate) struct Run {
     cancel: CancelToken,
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
+    /// The rules that an earlier round of this command has recorded, which do not check its rest.
+    pub(crate) rules_not_yet_in_force: Vec<Rule>,
     /// The values that the specification read from this machine.
     pub(crate) inputs: PlanInputs,
     /// The saved plan, if other plans have moved its records.
@@ -256,6 +258,7 @@ impl Run {
             lock_timeout,
             cancel: cancel.clone(),
             policies: RefCell::default(),
+            rules_not_yet_in_force: Vec::new(),
             inputs,
             plan_with_moved_records,
             unrecovered,

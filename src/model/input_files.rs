@@ -113,6 +113,12 @@ impl InputFiles {
             .get((real_path(path), about.dev(), about.ino()), read)
     }
 
+    /// Returns true if a read of this path gives what an earlier one has found.
+    pub fn has_read(&self, path: &Path) -> bool {
+        let first = self.first_answers.as_ref();
+        first.is_some_and(|it| it.contents.cells().contains_key(path))
+    }
+
     /// Returns the entries of a directory, in any order.
     ///
     /// # Errors

@@ -175,6 +175,10 @@ pub struct DeferredWork {
     /// Those of them that their providers can't plan yet, each with the changes that it waits for.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub waiting: BTreeMap<Address, Vec<Address>>,
+    /// One sentence for each change that belongs together with held work, but has to come first.
+    /// Only the rounds of one command can do both, so such a plan is never saved.
+    #[serde(skip)]
+    pub split: Vec<String>,
     /// The unchanged resources whose provider's configuration is known only after the apply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaiting_provider: Vec<Address>,

@@ -4,9 +4,10 @@
 //! A literal has only its position, so literals are compared as a group. A whole resource counts as
 //! changed when an apply has changed it.
 //!
-//! In Terraform's language nothing is recorded, and only a change in the same plan counts.
+//! In Terraform's language nothing is recorded, and only a change in the same command counts.
 
-use pravo_model::{Data, Record, Time, hash, json};
+use crate::decide::value_at;
+use pravo_model::{AttributePath, Data, Record, Time, hash, json};
 use std::collections::BTreeMap;
 
 /// The prefix of the names of literal triggers.
@@ -44,6 +45,22 @@ pub enum LastChange {
     Never,
     /// It is a data source, so only its values can be compared.
     NotRecorded,
+}
+
+/// Returns true if an update or a replacement fires a trigger of Terraform's that names this path
+/// in the object.
+pub fn fires(before: &Data, after: &Data, path: &AttributePath) -> bool {
+    path.0.is_empty() || !part_at(before, path).means(&part_at(after, path))
+}
+
+/// Returns the part of an object at a path, which is unknown if a value on the way is.
+fn part_at(object: &Data, path: &AttributePath) -> Data {
+    let mut way = (0..=path.0.len())
+        .filter_map(|length| value_at(object, &AttributePath(path.0[..length].to_vec())));
+    if way.any(|part| part.means(&Data::Unknown)) {
+        return Data::Unknown;
+    }
+    value_at(object, path).cloned().unwrap_or_default()
 }
 
 /// The triggers of one node.

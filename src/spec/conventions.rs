@@ -45,6 +45,8 @@ pub struct Conventions {
     pub hides_default_age: bool,
     /// True if `-refresh=false` still reads data sources.
     pub always_reads_data: bool,
+    /// True if an apply keeps an object whose replacement turns out needless once all is known.
+    pub drops_needless_replacements: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -95,6 +97,7 @@ impl Conventions {
         carries_writes: false,
         hides_default_age: false,
         always_reads_data: false,
+        drops_needless_replacements: true,
         syntax: Syntax::Cue,
     };
 
@@ -125,6 +128,7 @@ impl Conventions {
         carries_writes: true,
         hides_default_age: true,
         always_reads_data: true,
+        drops_needless_replacements: false,
         syntax: Syntax::Terraform,
     };
 }

@@ -128,6 +128,17 @@ pub struct OpenContainer {
     pub outputs: Vec<Address>,
     /// The position of the condition, loop or label.
     pub position: Option<Position>,
+    /// What its nodes are known to share with others.
+    pub shared: SharedInputs,
+}
+
+/// The inputs that the nodes of an open container have to get in the same apply as other nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedInputs {
+    /// The ephemeral resources that they may read.
+    pub ephemerals: Vec<Address>,
+    /// The nodes whose changes may replace them, each with the path that counts.
+    pub triggers: Vec<(Address, pravo_model::AttributePath)>,
 }
 
 impl OpenContainer {
@@ -150,6 +161,8 @@ pub struct ProviderDecl {
     pub version: Option<String>,
     /// The position of its declaration.
     pub position: Option<Position>,
+    /// True for an empty block in a module. Earlier releases used the caller's instance there.
+    pub is_empty_in_module: bool,
 }
 
 /// An output that the specification declares.

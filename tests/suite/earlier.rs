@@ -466,3 +466,37 @@ fn an_earlier_branch_is_followed_with_git_from_its_own_apply() {
     );
     earlier.ok("plan -detailed-exitcode -base main");
 }
+
+#[test]
+fn objects_from_behind_an_empty_provider_block_are_neither_lost_nor_made_again() {
+    let earlier = Earlier::unpack("314e7a2-empty-provider");
+
+    // This part describes the text, in which the block is a configuration of its own now.
+    earlier.assert_opens_whole_after(|printed| {
+        if let Some(fields) = printed.as_object_mut() {
+            fields.remove("configuration");
+        }
+    });
+    let objects = || earlier.ok("state list");
+    let before = objects();
+
+    let refused = earlier.run("apply -auto-approve");
+    assert_eq!(refused.status.code(), Some(6));
+    for part in [
+        "app/main.tf:6",
+        "module.app.test_thing.db",
+        "remove the block",
+    ] {
+        has(&text(&refused.stderr), part);
+    }
+
+    // The plan changes nothing in the module.
+    has(&earlier.ok("apply secret.plan"), "0 added, 1 changed");
+
+    let passed = "source = \"./app\"\nproviders = { test = test }\n";
+    let root = earlier.world.read("main.tf");
+    let root = root.replace(r#" source = "./app" "#, &format!("\n{passed}"));
+    earlier.world.write("main.tf", root);
+    earlier.ok("plan -detailed-exitcode -var release=2");
+    assert_eq!(objects(), before);
+}

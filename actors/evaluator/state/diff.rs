@@ -49,7 +49,7 @@ impl EvalState {
     /// has changed since. What is unknown in its configuration is then a function like `timestamp`.
     fn is_done(&self, index: usize) -> bool {
         let is_as_applied = |record: &Record| {
-            let applied = self.input.done.get(&record.addr);
+            let applied = self.input.earlier.revisions.get(&record.addr);
             record.mode == Mode::Managed && applied.is_some_and(|it| record.fits(it))
         };
         let is_as_recorded = |input: usize| match &self.nodes[input].published {

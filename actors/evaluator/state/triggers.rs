@@ -3,8 +3,7 @@
 use super::{EvalState, PublishedValue};
 use pravo_model::{Address, AttributePath, Data, Mode};
 use pravo_plan::Triggers;
-use pravo_plan::decide::value_at;
-use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
+use pravo_plan::triggers::{LastChange, Trigger, TriggerNode, fires};
 use pravo_spec::SpecErrors;
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ impl EvalState {
         let lifecycle = &graph.nodes[index].decl.extras.lifecycle;
         let names = &lifecycle.triggers;
         if !lifecycle.watched.is_empty() {
-            return self.watched_triggers(&lifecycle.watched);
+            return self.watched_triggers(graph.graph.address(index), &lifecycle.watched);
         }
         if names.is_empty() {
             return Ok(Triggers::default());
@@ -38,26 +37,30 @@ impl EvalState {
         Ok(Triggers::new(values))
     }
 
-    /// Returns the triggers that watch other nodes. One fires only if this plan updates or replaces
-    /// its node, so drift, an import and a create replace nothing.
+    /// Returns the triggers of a node that watch others. One fires only if this command updates or
+    /// replaces its node, so drift, an import and a create replace nothing.
     fn watched_triggers(
         &self,
+        node: &Address,
         watched: &[(Address, AttributePath)],
     ) -> Result<Triggers, SpecErrors> {
         let mut fired = Vec::new();
         for (address, path) in watched {
-            let PublishedValue::Planned {
-                object,
-                before: Some(before),
-                ..
-            } = &self.nodes[self.index(address)?].published
-            else {
-                continue;
+            let fires_now = match &self.nodes[self.index(address)?].published {
+                PublishedValue::Planned {
+                    object,
+                    before: Some(before),
+                    ..
+                } => fires(before, object, path),
+                _ => false,
             };
+            if !fires_now && !self.input.earlier.has_fired(node, address, path) {
+                continue;
+            }
 
             if path.0.is_empty() {
                 fired.push(self.graph.spell(address));
-            } else if !part_at(before, path).means(&part_at(object, path)) {
+            } else {
                 fired.push(format!("{}.{path}", self.graph.spell(address)));
             }
         }
@@ -92,14 +95,4 @@ impl EvalState {
             None => LastChange::Never,
         }
     }
-}
-
-/// Returns the part of an object at a path, which is unknown if a value on the way is.
-fn part_at(object: &Data, path: &AttributePath) -> Data {
-    let mut way = (0..=path.0.len())
-        .filter_map(|length| value_at(object, &AttributePath(path.0[..length].to_vec())));
-    if way.any(|part| part.means(&Data::Unknown)) {
-        return Data::Unknown;
-    }
-    value_at(object, path).cloned().unwrap_or_default()
 }

@@ -468,8 +468,10 @@ impl Run<'_> {
         };
 
         let tainted = self.work.target.planned_state.tainted;
+        let is_forced =
+            self.is_forced() || !self.context.graph.conventions.drops_needless_replacements;
         let proposed = client
-            .propose(prior, tainted, node.wants(&config, self.is_forced()))
+            .propose(prior, tainted, node.wants(&config, is_forced))
             .await;
         let provider_plan = proposed.map_err(|problem| self.provider_failed(problem))?;
 

@@ -35,6 +35,14 @@ impl ApplyRun<'_> {
         let spelling = &self.context.graph.spelling;
         let current = |it: &Address| Some(&planned.get(it)?.value);
         let changed = stale_with(&self.plan, self.changes(), current);
+        let graph = &self.context.graph;
+        graph.refuse_empty_blocks(self.changes().filter_map(|it| {
+            Some((
+                &graph.nodes[graph.index(&it.address)?],
+                current(&it.address)?,
+            ))
+        }))?;
+
         let mut reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
         reasons.extend(self.new_readers_of_moves(&stored));
 

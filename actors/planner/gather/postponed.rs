@@ -43,6 +43,7 @@ pub(super) async fn find(
             .collect(),
         undecided: graph.undecided.paths(),
         held,
+        split: results.split.iter().cloned().collect(),
         awaiting_provider: match options.goal {
             RunGoal::Match => awaiting_provider(context, results).await?,
             _ => Vec::new(),

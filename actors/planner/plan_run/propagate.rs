@@ -49,6 +49,11 @@ impl PlanRun<'_> {
         candidates.retain(|index| scope[*index] && !self.answered[*index]);
         let mut drifted = Vec::new();
 
+        let planned = candidates.iter().filter(|index| !self.is_left_out(**index));
+        graph.refuse_empty_blocks(planned.filter_map(|index| {
+            Some((&graph.nodes[*index], &**self.results.records.at(*index)?))
+        }))?;
+
         loop {
             let dirty = self.find_dirty(candidates).await?;
             self.start_needed_providers().await;

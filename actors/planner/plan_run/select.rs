@@ -6,9 +6,8 @@
 use super::PlanRun;
 use crate::run::RunError;
 use pravo_model::Address;
-use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::saved::{Selection, closure, reversed};
-use pravo_plan::{Action, Plan, ReplaceOrder};
+use pravo_plan::{Plan, ReplaceOrder};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl PlanRun<'_> {
@@ -183,41 +182,21 @@ impl PlanRun<'_> {
 
     /// Fails if the plan makes an object that may be the very one of a record whose delete is left
     /// out. That delete would destroy the new object later.
-    pub(super) fn refuse_split_namesakes(&self, plan: &Plan) -> Result<(), RunError> {
-        let (graph, results) = (&self.context.graph, &self.results);
+    pub(super) fn refuse_split_namesakes(&self) -> Result<(), RunError> {
+        let results = &self.results;
         let going = results.records.undeclared();
-        let mut names = BTreeMap::new();
-        let mut by_type = BTreeMap::new();
-        for record in going.filter(|record| results.left_out.contains(&record.addr)) {
-            let name = graph.type_of(record).and_then(|typed| {
-                let object = typed.object(record).ok()?;
-                let attributes = NameAttributes::of(&typed.block, &object)?;
-                by_type
-                    .entry(&record.origin.type_name)
-                    .or_insert(attributes)
-                    .name_of(&object)
-            });
-            let origin = (&record.origin.provider_key, &record.origin.type_name);
-            names.extend(name.map(|name| ((origin, name), &record.addr)));
-        }
+        let left_out = going.filter(|record| results.left_out.contains(&record.addr));
 
-        // Suppose the bucket `logs` moves from `a` to `b` without a `moved` block, and only `b` is
-        // selected. The later delete of `a` would take the bucket of `b` with it.
-        let made = plan.changes.iter().filter(|it| it.action == Action::Create);
-        for change in made.filter(|_| !names.is_empty()) {
-            let after = change.after.as_deref();
-            let name = after.and_then(|object| by_type.get(&change.type_name)?.name_of(object));
-            let origin = (&change.provider, &change.type_name);
-            if let Some(old) = name.and_then(|name| names.get(&(origin, name))) {
-                return Err(RunError::failed(format!(
-                    "the selection is not closed under dependencies: {} also needs {}, which has \
-                     the same name and is to be destroyed; select both or neither",
-                    self.spell(&change.address),
-                    self.spell(old)
-                )));
-            }
+        let mut namesakes = self.namesakes(left_out.map(|it| &it.value)).into_iter();
+        match namesakes.find(|(_, it)| it.has_same_name) {
+            None => Ok(()),
+            Some((node, namesake)) => Err(RunError::failed(format!(
+                "the selection is not closed under dependencies: {} also needs {}, which has the \
+                 same name and is to be destroyed; select both or neither",
+                self.spell(self.context.graph.graph.address(node)),
+                self.spell(&namesake.old)
+            ))),
         }
-        Ok(())
     }
 
     /// Fails if the plan destroys a replaced object that a resource outside of the plan still uses,

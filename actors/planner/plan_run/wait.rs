@@ -6,6 +6,7 @@
 //! waits only once, and keeps the removed resources of its provider from being destroyed.
 
 use super::PlanRun;
+use crate::codes;
 use crate::evaluator::rounds::DeferNodes;
 use crate::options::{RunGoal, Waiting};
 use crate::planner::results::WaitingNode;
@@ -33,7 +34,13 @@ impl PlanRun<'_> {
             let address = graph.graph.address(index);
             let awaited = self.nearest_changes_before(index);
             match self.reason_not_to_wait(address, &awaited) {
-                Some(advice) => self.errors.push((index, error.with_advice(&advice))),
+                Some(advice) => {
+                    let mut error = error.with_advice(&advice);
+                    if self.options.earlier.waited.contains_key(address) {
+                        error = error.with_code(codes::STILL_MISSING);
+                    }
+                    self.errors.push((index, error));
+                }
                 None => {
                     let refusal = in_one_line(&error);
                     let node = WaitingNode { awaited, refusal };
@@ -53,7 +60,7 @@ impl PlanRun<'_> {
     /// Returns advice if the error of a resource has to stand.
     fn reason_not_to_wait(&self, address: &Address, awaited: &[Address]) -> Option<String> {
         let graph = &self.context.graph;
-        if let Some(applied) = self.options.waited.get(address) {
+        if let Some(applied) = self.options.earlier.waited.get(address) {
             return Some(format!(
                 "it has already waited for {}. Check the spelling. If an operator installs this \
                  kind later, apply again",
@@ -92,8 +99,8 @@ impl PlanRun<'_> {
     }
 
     /// Holds the removed resources that share a provider instance with a waiting one. A typo in a
-    /// new object must not cost the old one.
-    pub(super) fn hold_predecessors(&mut self) {
+    /// new object must not cost the old one. One that an awaited node makes again has to go first.
+    pub(super) fn hold_predecessors(&mut self, is_awaited: &[bool]) {
         let graph = &self.context.graph;
         let waiting = self.results.waiting.keys();
         let nodes = waiting.filter_map(|it| Some(&graph.nodes[graph.index(it)?]));
@@ -107,7 +114,13 @@ impl PlanRun<'_> {
                 && keys.contains(&it.origin.provider_key)
                 && !self.results.left_out.contains(&it.addr)
         });
-        let removed = Vec::from_iter(removed.map(|it| it.addr.clone()));
+        let mut removed = Vec::from_iter(removed.map(|it| &it.value));
+        let renamed = self.namesakes(removed.iter().copied()).into_iter();
+        let renamed = renamed.filter(|(node, _)| is_awaited[*node]);
+        let renamed = BTreeSet::from_iter(renamed.map(|(_, it)| it.old));
+        removed.retain(|it| !renamed.contains(&it.addr));
+
+        let removed = Vec::from_iter(removed.iter().map(|it| it.addr.clone()));
         if let Some(first) = removed.first() {
             let text = format!(
                 "no longer declared, and to be destroyed in the next round: {}",

@@ -266,7 +266,7 @@ impl Command {
                 })
                 | Err(error) => error,
                 Ok(applied) if applied.plans_again => {
-                    Arc::make_mut(&mut self.options.done).extend(applied.done);
+                    Arc::make_mut(&mut self.options.earlier).add(&[], &applied);
                     continue;
                 }
                 Ok(_) => return Ending::Succeeded,

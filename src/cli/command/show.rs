@@ -18,7 +18,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
     };
 
     let plan = match project.saved_plan(file) {
-        Err(_) if context.global.is_terraform && is_state_file(file) => {
+        Err(_) if context.global.is_terraform && is_state_file(project, file) => {
             let path = file.to_string_lossy().into_owned();
             let project = project.with_options(|options| options.state_file = Some(path));
             return state(context, &project, arguments.format_flags);
@@ -46,8 +46,8 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
     Ok(Code::Done)
 }
 
-fn is_state_file(path: &Path) -> bool {
-    let text = pravo_cue_load::decode(std::fs::read(path).unwrap_or_default()).text;
+fn is_state_file(project: &Project, path: &Path) -> bool {
+    let text = pravo_cue_load::decode(project.read_input(path).unwrap_or_default()).text;
     let document = serde_json::from_str::<serde_json::Value>(&text);
     document.is_ok_and(|it| it["version"].is_number() && it["serial"].is_number())
 }

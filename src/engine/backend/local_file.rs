@@ -27,6 +27,7 @@ pub(crate) struct LockedFile {
 impl LockedFile {
     /// Locks the file, or returns `None` if somebody else has.
     pub(crate) fn take(storage: &Storage, place: &Tfstate) -> Result<Option<Self>, Error> {
+        require_regular(storage, place)?;
         let path = real_path(storage, place);
         let is_new = !path.exists();
 
@@ -48,6 +49,16 @@ impl Drop for LockedFile {
         {
             fs::remove_file(&self.path).ok();
         }
+    }
+}
+
+/// Fails if a state that is to be changed is a pipe or a device, which can only be read.
+pub(crate) fn require_regular(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
+    match storage.provider_dir.join(&place.path).metadata() {
+        Ok(found) if !found.is_file() && !found.is_dir() => Err(Error::failed(format!(
+            "{place} is no regular file, so its state can't be changed; save it to a file first"
+        ))),
+        _ => Ok(()),
     }
 }
 

@@ -50,6 +50,10 @@ impl Planned {
             return Err(Error::failed("the plan was not made to be saved"));
         }
 
+        if options.store || options.file.is_some() {
+            self.refuse_split()?;
+        }
+
         // A stored plan and a reservation need a place in the state.
         let needs_state = options.store || options.reserve.is_some();
         if needs_state && self.run.is_temporary && purpose.can_be_applied() {

@@ -3,21 +3,31 @@
 
 use super::{PlanOptions, Planned};
 use crate::applied::Applied;
+use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::Snapshots;
 use crate::project::Project;
 use crate::retry::{self, AttemptScope};
 use crate::run::policies::NamedRules;
-use pravo_model::{Address, CommandHints, Diagnostic, Event, Revision, Time};
+use pravo_actors::{EarlierWork, codes};
+use pravo_model::policy::Rule;
+use pravo_model::{CommandHints, Diagnostic, Event, Severity, Time};
 use pravo_plan::Change;
 use pravo_plan::saved::SavedPlanData;
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// The maximum number of applies of one command that each leave work for another.
 pub(crate) const MAX_ROUNDS: usize = 10;
+
+/// The pauses between the plans of a resource whose provider still lacks what it has waited for. A
+/// cluster with several API servers serves a new kind only after five seconds.
+const PAUSES_FOR_PROVIDER: [Duration; 3] = [
+    Duration::from_secs(2),
+    Duration::from_secs(4),
+    Duration::from_secs(6),
+];
 
 /// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
 /// check all of it together.
@@ -25,13 +35,13 @@ pub(crate) const MAX_ROUNDS: usize = 10;
 pub(crate) struct EarlierRounds {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
     pub(crate) began: Option<Time>,
-    /// The nodes that were applied, with their revisions.
-    pub(crate) revisions: Arc<BTreeMap<Address, Revision>>,
+    /// What the actors have to know of those rounds.
+    pub(crate) work: Arc<EarlierWork>,
     pub(super) changes: Vec<Change>,
-    /// The resources that have waited, each with the changes that it waited for.
-    pub(super) waited: BTreeMap<Address, Vec<Address>>,
     /// The recorded rules that have checked them. The command can't lift those for its own rest.
     pub(super) rules: NamedRules,
+    /// The rules that the command has recorded. They hold from the next command on.
+    pub(super) added_rules: Vec<Rule>,
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
     pub(super) limit: Option<Arc<SavedPlanData>>,
     pub(super) snapshots: Arc<Snapshots>,
@@ -116,6 +126,7 @@ impl Project {
                     ..options.clone()
                 };
                 let mut planned = self.plan_after(&options, earlier.clone())?;
+                planned.may_go_on = true;
                 let is_approved = approve(&mut planned)?;
                 is_approved.then(|| planned.apply_round()).transpose()
             });
@@ -123,9 +134,12 @@ impl Project {
             let round = match round {
                 Ok(Some(round)) => round,
                 Ok(None) if total.transaction.is_none() => return Ok(None),
-                Ok(None) => {
-                    let error = Error::failed("the rest of the apply is cancelled");
-                    return total.followed_by(Err(error)).map(Some);
+                Ok(None) => return total.followed_by(Err(rest_is_cancelled())).map(Some),
+                // The error of a cancelled plan speaks only of its own round.
+                Err(Error::Failed(_))
+                    if total.transaction.is_some() && options.cancel.is_cancelled() =>
+                {
+                    return total.followed_by(Err(rest_is_cancelled())).map(Some);
                 }
                 Err(error) => return total.followed_by(Err(error)).map(Some),
             };
@@ -149,12 +163,50 @@ impl Project {
                 NextRound::PlanOfRest { .. } | NextRound::Nothing => return Ok(Some(total)),
             }
 
+            if total.transaction.is_some() && options.cancel.is_cancelled() {
+                return total.followed_by(Err(rest_is_cancelled())).map(Some);
+            }
+
             // The timeout is for waiting, so it starts anew after work.
             if !has_worked {
                 timeout = timeout.saturating_sub(started.elapsed());
             }
         }
     }
+}
+
+/// Makes a plan, and tries again for a short time while a provider still lacks what a resource has
+/// waited for. Each attempt starts new plugins, since a running one does not look again.
+pub(crate) fn while_provider_catches_up<T>(
+    context: &Context,
+    cancel: &CancelToken,
+    mut plan: impl FnMut() -> Result<T, Error>,
+) -> Result<T, Error> {
+    let may_pass = |error: &Error| {
+        let all = error.diagnostics().iter();
+        let mut errors = all.filter(|it| it.severity == Severity::Error).peekable();
+        errors.peek().is_some() && errors.all(|it| it.code() == Some(codes::STILL_MISSING))
+    };
+
+    for pause in PAUSES_FOR_PROVIDER {
+        match plan() {
+            Err(error) if may_pass(&error) => {}
+            result => return result,
+        }
+
+        let message = format!(
+            "A provider does not see the changes of the last round yet. Asking again in {} s.",
+            pause.as_secs()
+        );
+        context.emit(&Event::Waiting { message });
+        retry::sleep(pause, cancel)?;
+    }
+    plan()
+}
+
+/// Returns the error of a command that stops between two rounds.
+pub(crate) fn rest_is_cancelled() -> Error {
+    Error::failed("the rest of the apply is cancelled")
 }
 
 fn unfinished(rest: &str, command_hints: &CommandHints) -> Error {

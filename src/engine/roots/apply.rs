@@ -16,6 +16,7 @@ use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::other_roots::NextOutputs;
 use crate::parallel::{self, AttemptOutcome};
+use crate::plan::rest_is_cancelled;
 use crate::plan::{EarlierRounds, MAX_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
 use pravo_model::PublishedOutputs;
@@ -71,6 +72,10 @@ impl Previews<'_> {
             let inputs = Arc::clone(&previews.inputs);
             previews = match roots.plan_after(&previews.options, &earlier, inputs) {
                 Ok(next) => next,
+                Err(_) if previews.options.cancel.is_cancelled() => {
+                    report.error = Some(rest_is_cancelled());
+                    return Ok(report);
+                }
                 Err(error) => {
                     report.error = Some(error);
                     return Ok(report);

@@ -100,12 +100,18 @@ impl Run {
         if !plan.has_rules_to_check() {
             return Ok(NamedRules::new());
         }
-        Ok(plan.rules_to_check(&self.recorded_policies()?))
+        Ok(self.recorded_rules(plan, &self.recorded_policies()?))
+    }
+
+    fn recorded_rules(&self, plan: &Plan, recorded: &Policies) -> NamedRules {
+        let mut rules = plan.rules_to_check(recorded);
+        rules.retain(|(_, rule)| !self.rules_not_yet_in_force.contains(rule));
+        rules
     }
 
     /// Returns all rules that check a plan, each once.
     fn rules_for(&self, plan: &Plan, recorded: &Policies, given: &NamedRules) -> NamedRules {
-        let mut rules = plan.rules_to_check(recorded);
+        let mut rules = self.recorded_rules(plan, recorded);
         if !plan.has_rules_to_check() {
             return rules;
         }
@@ -315,11 +321,14 @@ pub(crate) fn load_given(context: &Context, paths: &[PathBuf]) -> Result<NamedRu
     let mut all = NamedRules::new();
     for path in paths {
         let flag = format!("--policy {}", path.display());
-        let absolute = context
-            .root
-            .join(path)
-            .canonicalize()
+        let given = context.root.join(path);
+        context
+            .files()
+            .file_type(&given)
             .map_err(|error| format!("{flag}: {error}"))?;
+
+        // A pipe of the shell has no real path.
+        let absolute = given.canonicalize().unwrap_or(given);
 
         let rules = match pravo_spec::load_rules(&absolute, path, context.load_options()) {
             Ok(rules) => rules,

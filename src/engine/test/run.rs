@@ -5,12 +5,14 @@ use super::states::{self, TestState};
 use super::{RunResult, Runner, Status};
 use crate::context::Context;
 use crate::kind::OpenedState;
+use crate::plan::while_provider_catches_up;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
+use pravo_actors::EarlierWork;
 use pravo_actors::RunPurpose;
 use pravo_actors::{ApplyOptions, Options, RunGoal, Session, Waiting};
 use pravo_model::mock::{BUILT_IN, is_mock};
-use pravo_model::{Address, Diagnostic, Mode};
+use pravo_model::{Diagnostic, Mode};
 use pravo_plan::decide::same;
 use pravo_plan::saved::{PlanInputs, SavedPlanData};
 use pravo_plan::{Action, Change, Plan, ReplaceOrder};
@@ -18,7 +20,6 @@ use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{ObjectStore, State};
 use pravo_terraform::evaluation::Verdict;
 use pravo_terraform::suite::{Outputs, Recorded};
-use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 use std::time::Instant;
 
@@ -35,9 +36,8 @@ struct Attempt<'a> {
     /// The session of its last plan.
     run: Option<Run>,
     is_planned: bool,
-    /// The resources that have waited in its earlier applies, with the changes that they waited
-    /// for.
-    waited: BTreeMap<Address, Vec<Address>>,
+    /// The work of its earlier applies.
+    earlier: Arc<EarlierWork>,
 }
 
 impl Runner<'_> {
@@ -58,7 +58,7 @@ impl Runner<'_> {
             verdict: Verdict::default(),
             run: None,
             is_planned: false,
-            waited: BTreeMap::new(),
+            earlier: Arc::default(),
         };
         let checked = match index {
             0 => script.check_names(&self.context),
@@ -104,7 +104,10 @@ impl Attempt<'_> {
     /// Plans, and applies until nothing is left for a next apply.
     fn converge(&mut self, prepared: &PreparedRun, state: &mut TestState) -> Result<(), Error> {
         for _ in 0..MAX_APPLIES {
-            let is_done = self.plan_and_apply(prepared, state);
+            let is_done =
+                while_provider_catches_up(&prepared.context, &CancelToken::default(), || {
+                    self.plan_and_apply(prepared, state)
+                });
             let warnings = prepared.context.take_warnings().into_iter();
             // A false condition is for the script to check.
             self.result.add(
@@ -151,12 +154,14 @@ impl Attempt<'_> {
         states::follow_mocks(context, &objects, &root, step.applies)?;
 
         let options = Options {
-            waited: self.waited.clone(),
+            earlier: Arc::clone(&self.earlier),
             ..options_of(step, is_first)
         };
         let run = self.run.insert(start(prepared, root, objects, options)?);
         let plan = run.call(Session::plan)?;
-        self.waited.extend(plan.postponed.waiting.clone());
+        Arc::make_mut(&mut self.earlier)
+            .waited
+            .extend(plan.postponed.waiting.clone());
         self.is_planned = true;
         if self.runner.options.shows_plans {
             let document =
@@ -187,7 +192,9 @@ impl Attempt<'_> {
         // A loop outside of the targets stays undecided.
         let is_partial = !step.options.targets.is_empty();
         let has_open_parts = !plan.postponed.open.is_empty() && (plan.has_changes() || !is_partial);
+        let changes = plan.changes.clone();
         let applied = run.apply(ApplyOptions::default(), plan)?;
+        Arc::make_mut(&mut self.earlier).add(&changes, &applied);
         match applied.error {
             Some(error) => Err(error.into()),
             None => Ok(applied.left.is_none() && !has_open_parts),

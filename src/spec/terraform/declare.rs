@@ -1,6 +1,7 @@
 //! Turns the outline of a folder into [`Declarations`].
 
 use super::Folder;
+use crate::node::SharedInputs;
 use crate::{
     Conventions, Counts, Declarations, Ephemeral, EphemeralDecl, Ignored, Lifecycle, Needs,
     NodeDecl, NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
@@ -34,6 +35,7 @@ impl Folder {
             source: it.source.clone(),
             version: Some(requirements[&it.source].constraint()).filter(|it| !it.is_empty()),
             position: it.position.clone(),
+            is_empty_in_module: it.is_empty_in_module,
         });
         let outputs = outline.outputs.iter().map(|it| OutputDecl {
             address: output_address(&it.name),
@@ -102,20 +104,24 @@ impl Folder {
     }
 
     fn containers(&self, found: &Numbered) -> Vec<OpenContainer> {
-        let mut containers =
-            Vec::from_iter(
-                self.evaluation
-                    .undecided()
-                    .iter()
-                    .map(|block| OpenContainer {
-                        undecided: Undecided::Resources,
-                        path: Some(block.address.clone()),
-                        waits_for: found.awaited_by(block),
-                        readers: Vec::new(),
-                        outputs: Vec::new(),
-                        position: Some(block.position.clone()),
-                    }),
-            );
+        let mut containers = Vec::from_iter(self.evaluation.undecided().iter().map(|block| {
+            OpenContainer {
+                undecided: Undecided::Resources,
+                path: Some(block.address.clone()),
+                waits_for: found.awaited_by(block),
+                readers: Vec::new(),
+                outputs: Vec::new(),
+                position: Some(block.position.clone()),
+                shared: SharedInputs {
+                    ephemerals: block
+                        .ephemerals
+                        .iter()
+                        .map(|it| found.outline.nodes[*it].address.clone())
+                        .collect(),
+                    triggers: block.triggers.clone(),
+                },
+            }
+        }));
 
         for node in found.recorded() {
             for block in &node.edges.undecided {

@@ -208,6 +208,8 @@ impl Evaluation {
             waits_for,
             awaited_states,
             edges,
+            ephemerals: Vec::new(),
+            triggers: Vec::new(),
         });
         Expansion::Undecided(self.tree.undecided.len() - 1)
     }

@@ -85,6 +85,39 @@ impl Evaluation {
         Ok(value.as_bool())
     }
 
+    /// Returns what `replace_triggered_by` may name in a block whose instances are not known yet.
+    /// Its keys can't be evaluated, so each stands for all instances, or for a whole attribute.
+    pub(super) fn possible_triggers(
+        &self,
+        instance: usize,
+        resource: usize,
+    ) -> Vec<(Address, AttributePath)> {
+        let text = self.text_of(instance);
+        let named_by = |entry: &Expression| {
+            let reference = Reference::of(&entry.expr)?;
+            let names = Vec::from_iter(reference.steps.iter().map(|step| match step {
+                WrittenStep::Name(name) => Some(Key::Name(name)),
+                WrittenStep::Index(_) => None,
+            }));
+            let leading =
+                |start: usize| Vec::from_iter(names.iter().skip(start).map_while(|it| it.clone()));
+
+            let found = text.names.find(reference.root, &leading(0)).ok()?;
+            let (Target::Item(Item::Resource(index)), taken) = found else {
+                return None;
+            };
+            let has_key = text.resources[index].repeat.has_keys();
+            let path = attribute_path(&leading(taken + usize::from(has_key)))?;
+
+            let nodes = self.tree.decided(instance, Item::ResourceKeys(index))?;
+            let nodes = self.tree.nodes[nodes].iter();
+            Some(nodes.map(move |it| (it.address.clone(), path.clone())))
+        };
+
+        let entries = &text.resources[resource].lifecycle.replace_triggered_by;
+        entries.iter().filter_map(named_by).flatten().collect()
+    }
+
     /// Returns the instances that an entry of `replace_triggered_by` names.
     fn triggers(&self, node: usize, entry: &Expression) -> Result<Vec<(Address, AttributePath)>> {
         let instance = self.tree.nodes[node].instance;

@@ -2,6 +2,7 @@
 
 use super::edges::{Edges, Found};
 use super::frame::Frame;
+use super::tree::Expansion;
 use super::{Evaluation, Lifecycle};
 use crate::configuration::ROOT;
 use crate::convert::require;
@@ -80,6 +81,8 @@ pub struct Provider {
     pub source: String,
     /// The position of its block, if it has one.
     pub position: Option<Position>,
+    /// True if that is an empty block in a module.
+    pub is_empty_in_module: bool,
     /// Its dependencies.
     pub edges: Edges,
 }
@@ -110,6 +113,7 @@ impl Evaluation {
             self.validate_items(&mut errors);
         } else {
             self.trace_edges(&mut nodes, &mut errors);
+            self.describe_undecided();
         }
         errors.check()?;
 
@@ -136,6 +140,31 @@ impl Evaluation {
         self.found = Found::default();
         self.trace = None;
         self.cells.clear();
+    }
+
+    /// Notes what the instances of each undecided block will share with other blocks.
+    fn describe_undecided(&mut self) {
+        let expansions = self.tree.expansions.iter();
+        let blocks = Vec::from_iter(expansions.filter_map(|(place, expansion)| match expansion {
+            Expansion::Undecided(index) => Some((*place, *index)),
+            Expansion::Decided(_) => None,
+        }));
+
+        for ((instance, keys), index) in blocks {
+            let (block, triggers) = match keys {
+                Item::ResourceKeys(at) => {
+                    (Item::Resource(at), self.possible_triggers(instance, at))
+                }
+                // A trigger can't name a resource outside of its module.
+                Item::CallKeys(at) => (Item::Call(at), Vec::new()),
+                _ => continue,
+            };
+
+            let mut ephemerals = self.edges_of(instance, block).nodes;
+            ephemerals.retain(|node| self.resource_of(*node).category == Category::Ephemeral);
+            self.tree.undecided[index].ephemerals = ephemerals;
+            self.tree.undecided[index].triggers = triggers;
+        }
     }
 
     /// Returns a warning for each `for_each` whose keys seem to repeat a secret.
@@ -256,7 +285,8 @@ impl Evaluation {
             Provider {
                 key: instance.key.clone(),
                 source: block.name.source.clone(),
-                position: block.written.as_ref().map(|(_, span)| span.start()),
+                position: block.own_span().map(|span| span.start()),
+                is_empty_in_module: block.empty_in_module.is_some(),
                 edges: instance
                     .owner
                     .as_ref()

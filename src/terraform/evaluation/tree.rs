@@ -6,6 +6,7 @@ use crate::module::Module;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::Symbol;
+use pravo_model::AttributePath;
 use pravo_model::terraform::InstanceName;
 use pravo_model::{Address, Mode, Position, Step};
 use rustc_hash::FxHashMap;
@@ -70,6 +71,10 @@ pub struct Undecided {
     pub awaited_states: Vec<usize>,
     /// The dependencies of that argument.
     pub edges: Edges,
+    /// The ephemeral resources that its instances may read.
+    pub ephemerals: Vec<usize>,
+    /// The instances that its `replace_triggered_by` may name, each with a path into it.
+    pub triggers: Vec<(Address, AttributePath)>,
 }
 
 impl ModuleInstance {

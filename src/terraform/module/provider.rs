@@ -92,8 +92,8 @@ impl Provider {
         })
     }
 
-    /// Returns true if it sets nothing. In a called module, such a block only stands for the
-    /// caller's.
+    /// Returns true if it sets nothing. In a module, such a block gives way to a configuration
+    /// that the call passes.
     pub(crate) fn is_empty(&self) -> bool {
         self.body.arguments.is_empty() && self.body.blocks.is_empty() && self.for_each.is_none()
     }

@@ -2,6 +2,7 @@
 //!
 //! A module has its own blocks and those that its call passes. It also inherits each default
 //! configuration of its caller, by source. A source without a block has an empty one in the root.
+//! An empty block in a module is a configuration of its own, unless the call passes one.
 
 use super::Program;
 use super::content::Content;
@@ -21,8 +22,10 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(crate) struct ProviderBlock {
     pub(crate) name: ProviderName,
-    /// Its block, unless it is an empty default that nobody wrote.
+    /// Its block, unless there is nothing to evaluate.
     pub(crate) written: Option<(Symbol, Span)>,
+    /// Its block, if that is an empty one in a module. All instances of the module share it.
+    pub(crate) empty_in_module: Option<Span>,
     pub(crate) has_keys: bool,
     pub(crate) content: Content,
 }
@@ -43,21 +46,30 @@ pub(super) fn blocks(
     let mut all = Vec::new();
     for (module, called) in configuration.modules.iter().enumerate() {
         for (index, provider) in called.text.providers.iter().enumerate() {
+            let source = called.text.source_of(&provider.name.provider);
+            let name = ProviderName {
+                modules: called.path.clone(),
+                source: source.clone(),
+                alias: provider.name.alias.clone(),
+                each: None,
+            };
             if (module != ROOT || configuration.is_called()) && provider.is_empty() {
+                if !stands_for_callers(configuration, module, &provider.name) {
+                    all.push(ProviderBlock {
+                        name,
+                        empty_in_module: Some(provider.span.clone()),
+                        ..ProviderBlock::default()
+                    });
+                }
                 continue;
             }
             check_single_instance(configuration, module)
                 .map_err(|error| error.through(provider.span.clone()))?;
 
-            let source = called.text.source_of(&provider.name.provider);
             let content = Content::read(provider.body.clone(), &schemas[&source].provider.block);
             all.push(ProviderBlock {
-                name: ProviderName {
-                    modules: called.path.clone(),
-                    source,
-                    alias: provider.name.alias.clone(),
-                    each: None,
-                },
+                name,
+                empty_in_module: None,
                 written: Some((
                     Symbol::new(module, Item::Provider(index)),
                     provider.span.clone(),
@@ -84,6 +96,15 @@ pub(super) fn blocks(
 
     check_keys(configuration, &all)?;
     Ok(all)
+}
+
+/// Returns true if an empty block in a module only stands for the configuration of its caller. It
+/// always does below CUE, and in a test, where it must not lead past a mock.
+fn stands_for_callers(configuration: &Configuration, module: usize, name: &LocalName) -> bool {
+    let is_passed = configuration
+        .call_of(module)
+        .is_some_and(|(_, call)| call.providers.iter().any(|(inner, _)| inner == name));
+    is_passed || configuration.is_called() || configuration.scenario.is_some()
 }
 
 /// Returns the configurations that a module asks of a caller that is not there to be read. That
@@ -121,9 +142,15 @@ fn check_keys(configuration: &Configuration, all: &[ProviderBlock]) -> Result<()
 }
 
 impl ProviderBlock {
+    /// Returns its block, if it has one.
+    pub(crate) fn own_span(&self) -> Option<&Span> {
+        let written = self.written.as_ref().map(|(_, span)| span);
+        written.or(self.empty_in_module.as_ref())
+    }
+
     /// Returns its block, or else an entry of `required_providers` with its source.
     fn span(&self, configuration: &Configuration) -> Option<Span> {
-        if let Some((_, span)) = &self.written {
+        if let Some(span) = self.own_span() {
             return Some(span.clone());
         }
 

@@ -198,8 +198,10 @@ fn a_terminal_asks_for_each_round() {
 #[test]
 fn policies_judge_the_sum_of_all_rounds_also_at_a_prompt() {
     let policy = "import \"pravo.dev/pravo\"\none: pravo.#Policy & {rule: summary: add: <=1}";
-    let estate = folder(OPERATOR);
+    let estate = folder("");
     estate.world.write("_pravo.cue", policy);
+    estate.ends(0, APPLY);
+    let estate = with_text(estate, OPERATOR, "kind");
 
     let (code, printed) = in_terminal(&estate, "yes\nyes\n");
     assert_eq!(code, Some(5), "{printed}");
@@ -243,4 +245,67 @@ fn a_job_that_replaces_a_cluster_plans_its_contents_again() {
     let line = format!("{APPLY} -minimal-refresh -sequence 1 -var image=2");
     has(&estate.ends(0, &line), "is live.");
     assert_eq!(estate.deeds(), ["create settings"]);
+}
+
+#[test]
+fn a_round_asks_again_for_a_kind_that_is_served_late() {
+    let estate = with_text(empty_folder(), OPERATOR, "served");
+    let apply = estate.start(APPLY);
+
+    // The first round asks twice, and so does the first attempt of the second.
+    let attempts = || estate.count_asked("plan") / 2;
+    while attempts() < 2 {
+        std::thread::sleep(std::time::Duration::from_millis(20));
+    }
+    estate.world.write("served", "");
+
+    let output = apply.wait_with_output().unwrap();
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    has(&printed, "Asking again in 2 s");
+    has(&printed, "Resources: 2 added");
+}
+
+#[test]
+fn a_renamed_resource_is_made_again_only_after_its_destroy_has_waited() {
+    let named = |label: &str| format!(r#"resource "test_thing" "{label}" {{ name = "db" }};"#);
+    let estate = applied_folder(&named("old"));
+    let estate = with_text(estate, &format!("{OPERATOR}{}", named("new")), "kind");
+    estate.forget();
+
+    has(&estate.ends(0, APPLY), "may be the same object as");
+    let mut deeds = estate.deeds();
+    deeds.retain(|it| it.ends_with(" db"));
+    assert_eq!(deeds, ["delete db", "create db"]);
+}
+
+#[test]
+fn a_stop_between_two_rounds_does_not_say_that_nothing_was_changed() {
+    let slow = r#"resource "test_thing" "slow" { name = "slow" }"#;
+    let mut estate = folder(&format!("{OPERATOR}{slow}"));
+    let rule = json!({"call": "apply", "name": "slow", "until_stop": true});
+    estate.rules.as_array_mut().unwrap().push(rule);
+
+    let apply = estate.start(APPLY);
+    estate.wait_for("apply");
+    while !estate.world.dir.join("kind").exists() {
+        std::thread::sleep(std::time::Duration::from_millis(20));
+    }
+    let process = rustix::process::Pid::from_child(&apply);
+    rustix::process::kill_process(process, rustix::process::Signal::INT).unwrap();
+
+    let output = apply.wait_with_output().unwrap();
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert!(!output.status.success(), "{printed}");
+    assert!(!printed.contains("nothing was changed"), "{printed}");
+}
+
+#[test]
+fn a_planned_replacement_is_made_although_its_trigger_comes_back_equal() {
+    let text = r#"resource "test_thing" "db" { name = "db" }
+        resource "terraform_data" "seed" { triggers_replace = test_thing.db.id }"#;
+    let estate = applied_folder(text);
+    has(
+        &estate.ends(0, &format!("{APPLY} -replace=test_thing.db")),
+        "Resources: 2 added, 0 changed, 2 destroyed",
+    );
 }

@@ -241,6 +241,12 @@ fn without_a_refresh_only_an_unchanged_data_source_may_keep_its_answer() {
 
         estate.rules = json!([{"call": "data", "error": "no route"}]);
         has(&estate.ends(0, plan), "keeps its stored answer: no route");
+
+        let unreachable = estate.rules.clone();
+        estate.rules = json!([{"call": "data", "error": "no such zone"}]);
+        has(&estate.ends(1, plan), "no such zone");
+
+        estate.rules = unreachable;
         write(&estate, &text.replace("east", "west"));
         has(&estate.ends(1, plan), "no route");
     }

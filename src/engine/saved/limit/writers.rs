@@ -43,7 +43,7 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
 
     // A data source has no object that could be harmed, and this command's own parts are known.
     found.retain(|it| {
-        let own = planned.earlier.revisions.get(&it.address);
+        let own = planned.earlier.work.revisions.get(&it.address);
         match records.get(&it.address) {
             Some(record) => record.mode == Mode::Managed && !own.is_some_and(|it| record.fits(it)),
             None => changed.contains(&it.address) && own.is_none(),
@@ -55,7 +55,7 @@ pub(super) fn find_other_write(planned: &Planned, saved: &Plan) -> Result<Option
 
     // Where this command has applied a part, only the writes after that are in question.
     for stale in &mut found {
-        if let Some(own) = planned.earlier.revisions.get(&stale.address) {
+        if let Some(own) = planned.earlier.work.revisions.get(&stale.address) {
             stale.expected = own.clone();
         }
     }

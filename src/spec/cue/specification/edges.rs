@@ -321,6 +321,7 @@ impl Edges {
                 path => view.address(path),
             };
             open.add(OpenContainer {
+                shared: Default::default(),
                 undecided: Undecided::Resources,
                 path,
                 waits_for: self.sorted(waiting.nodes.iter().copied()),

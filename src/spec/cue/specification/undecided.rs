@@ -118,6 +118,7 @@ impl<'a> OpenContainers<'a> {
         };
         let view = &self.reasons.view;
         self.containers.add(OpenContainer {
+            shared: Default::default(),
             undecided,
             path: view.address(path).filter(|_| !path.is_empty()),
             waits_for: self.edges.sorted(nodes.into_iter()),
@@ -203,6 +204,7 @@ impl<'a> OpenContainers<'a> {
     fn hold(&mut self, clause: &FieldClause, nodes: BTreeSet<usize>) {
         let thing = self.things[clause.node];
         self.containers.add(OpenContainer {
+            shared: Default::default(),
             undecided: Undecided::Field(clause.field.to_owned()),
             path: Some(thing.address.clone()),
             waits_for: self.edges.sorted(nodes.into_iter()),

@@ -133,13 +133,13 @@ impl Tree {
                 .ok()
                 .filter(|_| !self.changed.contains_key(&path));
             let is_directory = first_file != name;
+            let files = &self.checkout.git.files;
+            let is_input = is_source(&path) || files.has_read(&path);
 
             fs::create_dir_all(place.parent().unwrap_or(&place))?;
             match unchanged {
                 _ if is_directory => fs::create_dir(place)?,
-                Some(same) if same.is_file() && is_source(&path) => {
-                    fs::write(place, self.checkout.git.files.read(&path)?)?
-                }
+                Some(same) if same.is_file() && is_input => fs::write(place, files.read(&path)?)?,
                 Some(same) if same.is_file() => fs::copy(path, place).map(drop)?,
                 Some(same) if same.is_symlink() => symlink(fs::read_link(path)?, place)?,
                 Some(_submodule) => symlink(path, place)?,

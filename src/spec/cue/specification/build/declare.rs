@@ -51,6 +51,7 @@ pub(super) fn providers(
             source,
             version: text_of(view, value, &["$version"]),
             position: declared.position.clone(),
+            is_empty_in_module: false,
             address,
         });
     }

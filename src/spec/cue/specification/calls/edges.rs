@@ -135,6 +135,7 @@ impl Calls {
                 let number = self.number(index, Role::Undecided(at));
                 let passage = &edges.passages[&number];
                 containers.push(OpenContainer {
+                    shared: Default::default(),
                     undecided: Undecided::Resources,
                     path: Some(edges.addresses[number].clone()),
                     waits_for: edges.sorted(passage.awaited.iter().copied()),

@@ -208,6 +208,7 @@ fn add_instance(
         source: provider.source.clone(),
         version: None,
         position: provider.position.clone(),
+        is_empty_in_module: false,
     });
     Ok(true)
 }
