@@ -21,11 +21,9 @@ impl ResourceGraph {
         let mut by_block = BTreeMap::<_, Vec<&Record>>::new();
         for (node, record) in recorded {
             let key = node.decl.resource_type.provider_key.as_str();
-            let config = &record.extras.provider_config;
             if record.mode == Mode::Managed
-                && record.origin.provider_key != key
-                && (config.digest.is_some() || config.is_hidden())
-                && self.instances[key].decl.is_empty_in_module
+                && self.leaves_for_empty_block(node, &record.origin.provider_key)
+                && self.may_have_had_settings(record)
             {
                 by_block.entry(key).or_default().push(record);
             }
@@ -48,5 +46,24 @@ impl ResourceGraph {
             RunError::of(ErrorKind::Specification, diagnostic)
         };
         RunError::all(by_block.into_iter().map(error).collect()).map_or(Ok(()), Err)
+    }
+
+    /// Returns true if the provider of a node is an empty block, and not the instance `former`.
+    pub(crate) fn leaves_for_empty_block(&self, node: &GraphNode, former: &str) -> bool {
+        let key = node.decl.resource_type.provider_key.as_str();
+        key != former
+            && self
+                .instances
+                .get(key)
+                .is_some_and(|it| it.decl.is_empty_in_module)
+    }
+
+    /// Terraform's file names the provider of an object, but does not have its settings.
+    fn may_have_had_settings(&self, record: &Record) -> bool {
+        let config = &record.extras.provider_config;
+        let former = self.instances.get(record.origin.provider_key.as_str());
+        config.digest.is_some()
+            || config.is_hidden()
+            || record.is_from_tfstate() && former.is_some_and(|it| it.decl.position.is_some())
     }
 }

@@ -170,7 +170,8 @@ impl PlannedWork {
         let applies_in_parts = context
             .job_order()
             .is_some_and(|job_order| job_order.applies_in_parts(options.lock_timeout));
-        let needs = (options.purpose.may_save() || applies_in_parts)
+        let is_drift = options.goal == RunGoal::Drift;
+        let needs = (options.purpose.may_save() || applies_in_parts || is_drift)
             .then(|| needs::find(graph, results, &self));
 
         let awaiting = &self.postponed.awaiting_provider;

@@ -240,6 +240,7 @@ impl Planned {
         let rules = self.run.rules_in_force(&plan)?;
 
         let waiting = plan.postponed.waiting.clone();
+        earlier.split.clone_from(&plan.postponed.split);
         let added_rules = Vec::from_iter(plan.policies.iter().filter_map(|it| it.after.clone()));
         let outcome = self.run.apply_and_publish(admitted, plan, publish_during);
         drop(self.run);
@@ -319,7 +320,10 @@ impl Planned {
     }
 
     fn admit(&mut self) -> Result<ApplyOptions, Error> {
-        if !self.may_go_on || !self.is_next_round_due() && !self.options.offers_rounds {
+        // The preview of one of many roots leaves this to the plan of its apply.
+        let is_preview = self.options.read_only && self.context.is_one_of_many_roots();
+        let goes_on = self.may_go_on && (self.is_next_round_due() || self.options.offers_rounds);
+        if !goes_on && !is_preview {
             self.refuse_split()?;
         }
 
@@ -346,11 +350,11 @@ impl Planned {
             "one command has to apply this plan and the next: {}",
             split.join("; ")
         ));
-        Err(Error::Failed(vec![error.with_help(format!(
-            "set {}, and run {} without a saved plan",
-            self.context.syntax.rounds_setting(),
-            self.context.command("apply")
-        ))]))
+        let mut help = format!("run {} without a saved plan", self.context.command("apply"));
+        if !self.is_next_round_due() {
+            help = format!("set {}, and {help}", self.context.syntax.rounds_setting());
+        }
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     fn emit_warnings(&self) {

@@ -12,6 +12,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::SystemTime;
 
 /// A view of the disk. By default it remembers only pipes, which a second read would find empty.
 /// [`InputFiles::frozen`] remembers all answers. Clones share what they remember.
@@ -44,6 +45,7 @@ struct FirstAnswers {
     real_contents: Memo<PathBuf, Answer<Arc<[u8]>>>,
     directories: Memo<PathBuf, Answer<Vec<DirectoryEntry>>>,
     types: Memo<PathBuf, Answer<FileType>>,
+    write_times: Memo<PathBuf, Option<SystemTime>>,
     links: Memo<PathBuf, Option<PathBuf>>,
 }
 
@@ -81,6 +83,7 @@ impl InputFiles {
         let read = || self.read_now(path, limit);
         let answer = match &self.first_answers {
             Some(first) => first.contents.get(path.to_owned(), || {
+                self.first_write_time(path);
                 first.real_contents.get(real_path(path), read)
             }),
             None => read(),
@@ -170,6 +173,26 @@ impl InputFiles {
         self.ask(|first| &first.links, path, || fs::read_link(path).ok())
     }
 
+    /// Returns the files of a directory that have another content than this view shows, or that it
+    /// does not show. Only a file with another time than at its read is read again.
+    pub fn edited_in(&self, directory: &Path) -> Vec<PathBuf> {
+        let live = self.live();
+        let known = self.names(directory).unwrap_or_default();
+        let is_edited = |name: &String| {
+            let path = directory.join(name);
+            !known.contains(name)
+                || self.has_read(&path)
+                    && self.first_write_time(&path) != live.first_write_time(&path)
+                    && self.read(&path).ok() != live.read(&path).ok()
+        };
+
+        let names = live.names(directory).unwrap_or_default().into_iter();
+        names
+            .filter(is_edited)
+            .map(|it| directory.join(it))
+            .collect()
+    }
+
     /// Shows a file that the command itself has written, and no other change of its directory.
     pub fn note_written(&self, path: &Path, bytes: &[u8]) {
         let Some(first) = &self.first_answers else {
@@ -189,6 +212,11 @@ impl InputFiles {
             });
             first.directories.set(directory.to_owned(), Ok(entries));
         }
+    }
+
+    fn first_write_time(&self, path: &Path) -> Option<SystemTime> {
+        let look = || fs::metadata(path).ok()?.modified().ok();
+        self.ask(|first| &first.write_times, path, look)
     }
 
     fn ask<T: Clone>(

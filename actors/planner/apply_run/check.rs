@@ -5,6 +5,7 @@ use super::{ApplyRun, actor_ended};
 use crate::options::LastCheck;
 use crate::run::RunError;
 use pravo_model::Address;
+use pravo_plan::Action;
 use pravo_plan::stale::{refreshed_otherwise, stale_with};
 use pravo_store::{Error, Records, moves};
 use std::collections::BTreeSet;
@@ -45,6 +46,14 @@ impl ApplyRun<'_> {
 
         let mut reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
         reasons.extend(self.new_readers_of_moves(&stored));
+        for change in self.changes().filter(|it| it.action == Action::Create) {
+            if let Some(index) = graph.index(&change.address)
+                && graph.leaves_for_empty_block(&graph.nodes[index], &change.provider)
+            {
+                let name = spelling.of(&change.address);
+                reasons.push(format!("{name} has another provider configuration now"));
+            }
+        }
 
         // Only a saved plan has the digests to tell if such values make a difference.
         if reasons.is_empty() && !self.is_saved {

@@ -8,6 +8,7 @@ use crate::graph::undecided::{name_of, path_of, prefixes};
 use crate::node::plan::Entry;
 use pravo_model::{Address, AttributePath, Mode, Record};
 use pravo_plan::Action;
+use pravo_plan::decide::differing;
 use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::decide::same::is_named;
 use pravo_plan::saved::Selection;
@@ -183,7 +184,8 @@ impl PlanRun<'_> {
             Some(Tie { node, reason })
         };
         let changes = self.planned(&[Action::Create, Action::Update, Action::Replace]);
-        changes.filter_map(|(node, _)| tie(node)).collect()
+        let sending = changes.filter(|(_, it)| it.action != Action::Update || sends_secret(it));
+        sending.filter_map(|(node, _)| tie(node)).collect()
     }
 
     /// Returns the nodes that make an object which may be that of one of these records.
@@ -219,6 +221,24 @@ impl PlanRun<'_> {
         }
         found
     }
+}
+
+/// Returns true if an update may send a write-only value anew. A provider can't compare those, so
+/// it goes by an argument beside them, such as `password_wo_version` or `data_wo_revision`.
+fn sends_secret(update: &Entry) -> bool {
+    let Some((before, after)) = update.before.as_ref().zip(update.after.as_ref()) else {
+        return true;
+    };
+    let secrets = &update.extras.write_only_set;
+    let is_signal = |name: &String| {
+        ["_wo", "version", "revision"]
+            .iter()
+            .any(|it| name.contains(it))
+            || secrets
+                .iter()
+                .any(|path| path.to_string().starts_with(name.as_str()))
+    };
+    !secrets.is_empty() && differing(before, after).iter().any(is_signal)
 }
 
 /// The recorded objects of one type and provider instance, by what a new object may share.

@@ -42,6 +42,8 @@ pub(crate) struct EarlierRounds {
     pub(super) rules: NamedRules,
     /// The rules that the command has recorded. They hold from the next command on.
     pub(super) added_rules: Vec<Rule>,
+    /// The changes of the last round that only the next one completes, one sentence each.
+    pub(super) split: Vec<String>,
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
     pub(super) limit: Option<Arc<SavedPlanData>>,
     pub(super) snapshots: Arc<Snapshots>,
@@ -103,6 +105,23 @@ impl Project {
     /// Like [`Project::plan_and_apply`], for a command that has done some work here. The work of
     /// this call is added to that.
     pub(crate) fn plan_and_apply_after(
+        &self,
+        options: &PlanOptions,
+        earlier: &mut EarlierRounds,
+        approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
+    ) -> Result<Option<Applied>, Error> {
+        let result = self.apply_rounds(options, earlier, approve);
+        if result.is_err() && !earlier.split.is_empty() && self.other_roots.is_none() {
+            Context::begin(self).warn(&format!(
+                "the round that had to follow is not finished, and no later plan knows of this: {}. \
+                 Give the next apply -replace for what is still to be replaced, or to get the value",
+                earlier.split.join("; ")
+            ));
+        }
+        result
+    }
+
+    fn apply_rounds(
         &self,
         options: &PlanOptions,
         earlier: &mut EarlierRounds,

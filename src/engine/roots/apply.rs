@@ -18,6 +18,8 @@ use crate::other_roots::NextOutputs;
 use crate::parallel::{self, AttemptOutcome};
 use crate::plan::rest_is_cancelled;
 use crate::plan::{EarlierRounds, MAX_ROUNDS, PlanOptions, Planned, Purpose};
+use crate::platform::git::is_source;
+use crate::project::Project;
 use pravo_actors::codes;
 use pravo_model::PublishedOutputs;
 use pravo_plan::cover::{self, UnpreviewedChange};
@@ -243,6 +245,12 @@ impl Applier<'_> {
         let connection = self.exchange.connection(index);
         roots.emit(index, RootEvent::Applying);
         let project = roots.members[index].linked(&connection);
+        if self.progress(index).applied.is_none()
+            && let Err(error) = refuse_edited_inputs(&project)
+        {
+            return self.stop(index, error);
+        }
+
         let options = PlanOptions {
             purpose: Purpose::Apply,
             until_done: true,
@@ -330,11 +338,14 @@ impl Applier<'_> {
     /// Returns true if the previews could not show all that the job has to destroy, because of an
     /// older job or of parts that only an apply decides.
     fn may_have_further_round(&self) -> bool {
+        let is_job = self.previews.options.sequence.is_some();
         let mut plans = self.previews.all.iter().flat_map(|it| &it.report.plan);
-        let has_open_parts = self.previews.options.sequence.is_some()
-            && plans.any(|it| {
-                !it.plan().postponed.open.is_empty() || !it.plan().summary.left.is_empty()
-            });
+        let has_open_parts = plans.any(|it| {
+            let (postponed, left) = (&it.plan().postponed, &it.plan().summary.left);
+            // No later command would make a replacement that a split plan has triggered.
+            !postponed.split.is_empty()
+                || is_job && (!postponed.open.is_empty() || !left.is_empty())
+        });
         let is_overtaken = (0..self.marks.len()).any(|it| self.is_overtaken(it));
         !self.is_last_round && (has_open_parts || is_overtaken)
     }
@@ -450,4 +461,17 @@ impl Progress {
             .clone()
             .filter(|_| !self.leaves_work)
     }
+}
+
+/// Fails if a root's files are no longer those of its preview. An earlier root may have generated
+/// one, and its apply would then succeed with the old values.
+fn refuse_edited_inputs(project: &Project) -> Result<(), Error> {
+    let edited = project.files().edited_in(&project.root).into_iter();
+    let Some(file) = edited.filter(|it| is_source(it)).min() else {
+        return Ok(());
+    };
+    Err(Error::stale(format!(
+        "{} was written after this command began; run the command again",
+        file.file_name().unwrap_or_default().display()
+    )))
 }

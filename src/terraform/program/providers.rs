@@ -99,12 +99,12 @@ pub(super) fn blocks(
 }
 
 /// Returns true if an empty block in a module only stands for the configuration of its caller. It
-/// always does below CUE, and in a test, where it must not lead past a mock.
+/// always does below CUE, and in a test with a mock, which it must not lead past.
 fn stands_for_callers(configuration: &Configuration, module: usize, name: &LocalName) -> bool {
     let is_passed = configuration
         .call_of(module)
         .is_some_and(|(_, call)| call.providers.iter().any(|(inner, _)| inner == name));
-    is_passed || configuration.is_called() || configuration.scenario.is_some()
+    is_passed || configuration.is_called() || configuration.has_mock_provider()
 }
 
 /// Returns the configurations that a module asks of a caller that is not there to be read. That

@@ -37,6 +37,12 @@ pub(crate) struct Scenario {
 }
 
 impl Configuration {
+    /// Returns true if it is made for a run that mocks a provider.
+    pub(crate) fn has_mock_provider(&self) -> bool {
+        let scenario = self.scenario.as_ref();
+        scenario.is_some_and(|it| it.mocks.0.iter().any(|mock| mock.target.is_none()))
+    }
+
     /// Returns the mocks of the run that it is made for.
     pub fn mocks(&self) -> Mocks {
         self.scenario
