@@ -19,6 +19,8 @@ pub(crate) enum Cause {
     NoCredentials,
     /// The credentials are good, and lack a permission.
     Denied,
+    /// The bucket does not exist.
+    NoBucket,
     /// A retry would fail in the same way.
     Permanent,
 }

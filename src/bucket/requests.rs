@@ -242,12 +242,13 @@ impl Requests {
                 throttles += 1;
                 continue;
             }
-            if cause == Cause::Denied {
-                return Err(self.io_error(
-                    verb,
-                    key,
-                    io::Error::new(io::ErrorKind::PermissionDenied, text),
-                ));
+            let lasting = match cause {
+                Cause::Denied => Some(io::ErrorKind::PermissionDenied),
+                Cause::NoBucket => Some(pravo_store::Error::MISSING_BUCKET),
+                _ => None,
+            };
+            if let Some(kind) = lasting {
+                return Err(self.io_error(verb, key, io::Error::new(kind, text)));
             }
 
             let retry = if matches!(cause, Cause::Temporary | Cause::Throttled) {
@@ -296,7 +297,7 @@ impl Requests {
     /// Returns true if a failed request should be retried, given the attempts and renewals so far.
     fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
         let can_pass = match cause {
-            Cause::Denied | Cause::Permanent => false,
+            Cause::Denied | Cause::NoBucket | Cause::Permanent => false,
             // Credentials that expire during a long wait still get their first renewal.
             Cause::Expired if renewals == 0 && attempt > self.attempts => return true,
             Cause::Expired => renewals < RENEWALS,

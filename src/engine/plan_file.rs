@@ -7,9 +7,9 @@ use pravo_model::diagnostic::shell_word;
 use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
@@ -52,8 +52,11 @@ impl PlanFile {
         {
             return Err(file.unwritten("files that end in .cue belong to the specification"));
         }
-        if fs::symlink_metadata(&file.absolute).is_ok_and(|found| !found.is_file()) {
-            return Err(file.unwritten("it is not a regular file"));
+        if file.absolute.is_dir() {
+            return Err(file.unwritten("it is a directory"));
+        }
+        if file.is_written_through() {
+            return Ok(file);
         }
         match NamedTempFile::new_in(file.directory()) {
             Ok(_) => Ok(file),
@@ -93,16 +96,39 @@ impl PlanFile {
     /// Writes the plan, sealed if its state is.
     ///
     /// # Errors
-    /// Fails if it can't be written. The old file is then unchanged.
+    /// Fails if it can't be written. A regular file is then unchanged.
     pub(crate) fn write(&self, state: &State, saved: &SavedPlanData) -> Result<(), Error> {
         let write = || -> io::Result<()> {
+            let bytes = state.objects().protect(saved.to_bytes()?)?;
+            if self.is_written_through() {
+                return self.write_through(&bytes);
+            }
+
             let mut file = NamedTempFile::new_in(self.directory())?;
-            file.write_all(&state.objects().protect(saved.to_bytes()?)?)?;
+            file.write_all(&bytes)?;
             file.as_file().sync_all()?;
             file.persist(&self.absolute)?;
             Ok(())
         };
         write().map_err(|error| self.unwritten(error))
+    }
+
+    /// Returns true for a link, a device or a pipe, which must not be replaced.
+    fn is_written_through(&self) -> bool {
+        fs::symlink_metadata(&self.absolute).is_ok_and(|found| !found.is_file())
+    }
+
+    fn write_through(&self, bytes: &[u8]) -> io::Result<()> {
+        let mut options = File::options();
+        options.write(true).create(true).truncate(false).mode(0o600);
+        let mut file = options.open(&self.absolute)?;
+
+        // A plan holds secrets, also behind a link.
+        if file.metadata()?.is_file() {
+            file.set_permissions(Permissions::from_mode(0o600))?;
+            file.set_len(0)?;
+        }
+        file.write_all(bytes)
     }
 
     /// Updates the plan in the file, after reading it again because another apply may have marked
@@ -147,7 +173,7 @@ impl PlanFile {
         }
 
         // Where files can't be locked a mark may be lost, which makes the plan stale.
-        let _turn = self.lock();
+        let _turn = self.lock(context);
         let mut saved = self.read(context)?;
         if saved.plan.header != known.plan.header {
             return Err(Error::failed(format!("{self} holds another plan by now")));
@@ -163,10 +189,10 @@ impl PlanFile {
     }
 
     /// Locks the file against other commands. Each change replaces the file.
-    fn lock(&self) -> io::Result<File> {
+    fn lock(&self, context: &Context) -> io::Result<File> {
         loop {
             let file = File::open(&self.absolute)?;
-            file.lock()?;
+            context.lock_file(&file, self)?;
             if file.metadata()?.ino() == fs::metadata(&self.absolute)?.ino() {
                 return Ok(file);
             }

@@ -133,8 +133,8 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
 /// Writes a schema outside of `init`. A checkout that can't be written is still planned.
 fn store_schema(directory: &Path, path: &Path, bytes: &[u8]) {
     // Without an `init`, nothing has told git to ignore these files yet.
-    let written = write(&directory.join(".gitignore"), b"*\n", 0o644)
-        .and_then(|()| write(path, bytes, 0o644));
+    let written = write(&directory.join(".gitignore"), b"*\n", 0o666)
+        .and_then(|()| write(path, bytes, 0o666));
     if let Err(error) = written {
         tracing::warn!(%error, "a schema is not stored, so show hides its values");
     }

@@ -329,10 +329,22 @@ fn start_unless_stale(
 
 /// Loads the specification, and names the files that differ from those of the plan.
 fn load(context: &Context, saved: &SavedPlanData) -> Result<pravo_spec::CachedConfig, Error> {
-    let specification = run::load(context, saved.plan.is_destroy())
+    let mut specification = run::load(context, saved.plan.is_destroy())
         .or_else(|error| load_if_edited(context, saved).ok_or(error))?;
     for description in saved.inputs.changed_files(specification.files()) {
         context.emit(&Event::FileChanged { description });
+    }
+
+    if let Some(folder) = specification.folder() {
+        for name in folder
+            .evaluation()
+            .configuration()
+            .overridden_in_environment()
+        {
+            context.warn_once(format!(
+                "TF_VAR_{name} has another value than the plan was made with, and is not used"
+            ));
+        }
     }
     Ok(specification)
 }

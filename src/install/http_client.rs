@@ -11,9 +11,11 @@ use reqwest::StatusCode;
 use reqwest::blocking::{Client, Response};
 use reqwest::header::{CONTENT_RANGE, DATE, HeaderMap, LOCATION, RANGE, RETRY_AFTER};
 use serde::de::DeserializeOwned;
+use std::collections::HashMap;
 use std::error::Error;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use url::{Host, Url};
 
@@ -37,7 +39,12 @@ pub(crate) struct HttpClient<'a> {
     /// The pause before the first retry. Each later one is twice as long.
     pause: Duration,
     listener: &'a dyn Fn(Event<'_>),
+    /// The documents that were read, by their addresses, if each is asked for only once.
+    documents: Option<Mutex<HashMap<Url, Document>>>,
 }
+
+/// The address that has answered, the headers and the body.
+type Document = (Url, HeaderMap, Vec<u8>);
 
 /// The error of a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -153,7 +160,17 @@ impl<'a> HttpClient<'a> {
             tokens,
             pause: options.pause,
             listener,
+            documents: None,
         })
+    }
+
+    /// Makes it ask for each document once. A registry may sign each answer anew, so that two calls
+    /// of one module would seem to need two packages.
+    pub(crate) fn asking_once(self) -> Self {
+        Self {
+            documents: Some(Mutex::default()),
+            ..self
+        }
     }
 
     /// Runs a download with the credentials in `.netrc`. If the server refuses it and a token is
@@ -207,7 +224,23 @@ impl<'a> HttpClient<'a> {
         &self,
         url: &Url,
         credential_scope: CredentialScope<'_>,
-    ) -> Result<(Url, HeaderMap, Vec<u8>), RequestError> {
+    ) -> Result<Document, RequestError> {
+        let Some(documents) = &self.documents else {
+            return self.request_document(url, credential_scope);
+        };
+
+        let mut documents = documents.lock().unwrap_or_else(PoisonError::into_inner);
+        if !documents.contains_key(url) {
+            documents.insert(url.clone(), self.request_document(url, credential_scope)?);
+        }
+        Ok(documents[url].clone())
+    }
+
+    fn request_document(
+        &self,
+        url: &Url,
+        credential_scope: CredentialScope<'_>,
+    ) -> Result<Document, RequestError> {
         let read = || {
             let (url, response) = self.open(url, credential_scope, HeaderMap::new())?;
             let headers = response.headers().clone();

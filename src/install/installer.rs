@@ -12,7 +12,7 @@ use pravo_model::proxy::ProxyRules;
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
 use pravo_provider::lock::{Lock, LockFile, Locked};
-use pravo_provider::package::{INSTALLED, KnownChecksum, cached_checksum};
+use pravo_provider::package::{KnownChecksum, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
 use reqwest::Proxy;
 use std::cell::{OnceCell, RefCell};
@@ -547,7 +547,7 @@ impl<'a> Installer<'a> {
         }
         let tokens = self.options.tokens(&self.config);
         let http_client = HttpClient::new(tokens, &self.options, self.listener);
-        let http_client = http_client.map_err(SourceError::Unasked)?;
+        let http_client = http_client.map_err(SourceError::Unasked)?.asking_once();
         Ok(self.http_client.get_or_init(|| http_client))
     }
 
@@ -561,10 +561,9 @@ impl<'a> Installer<'a> {
                 "waiting for another \"pravo init\" of this root",
             ))
         };
-        let root = &self.options.plugins.root;
-        let plugin_dir = PluginDir::open(root, busy);
-        let plugin_dir =
-            plugin_dir.map_err(|error| InstallError::file(&root.join(INSTALLED), error))?;
+        let directory = &self.options.plugins.installed_directory();
+        let plugin_dir = PluginDir::open(directory, busy);
+        let plugin_dir = plugin_dir.map_err(|error| InstallError::file(directory, error))?;
         Ok(self.plugin_dir.get_or_init(|| plugin_dir))
     }
 

@@ -1,7 +1,7 @@
 //! The directory of installed plugins below a root. Whatever appears there appears whole: it is
 //! made in a directory beside it and then renamed.
 
-use pravo_provider::package::{INSTALLED, checksum, executable, platform};
+use pravo_provider::package::{checksum, executable, platform};
 use pravo_provider::{Source, Version};
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
@@ -19,10 +19,10 @@ pub(crate) struct PluginDir {
 }
 
 impl PluginDir {
-    /// Opens the directory of a root and waits until no other process installs there. `busy` is
+    /// Opens the directory and waits until no other process installs there. `busy` is
     /// called before a wait.
-    pub(crate) fn open(root: &Path, busy: impl FnOnce()) -> io::Result<Self> {
-        let directory = root.join(INSTALLED);
+    pub(crate) fn open(directory: &Path, busy: impl FnOnce()) -> io::Result<Self> {
+        let directory = directory.to_owned();
         let unfinished = directory.join(UNFINISHED);
         fs::create_dir_all(&unfinished)?;
         // Plugins are no part of a specification: version control passes the directory over.

@@ -6,7 +6,9 @@ mod dialect;
 mod location;
 mod tfstate_sync;
 
-pub use backends::{BackendSetting, SettingKind, SettingSupport, settings_of};
+pub use backends::{
+    BackendSetting, SettingKind, SettingSupport, settings_in_checksum, settings_of,
+};
 pub use cloud::{Cloud, CloudSettings};
 pub use dialect::Dialect;
 pub use location::{

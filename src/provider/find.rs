@@ -44,6 +44,8 @@ pub struct Options {
     pub reattach: Option<String>,
     /// The root of the specification, which holds the lock file and the installed plugins.
     pub root: PathBuf,
+    /// The directory that plugins are installed in, unless it is the usual one in the root.
+    pub installed: Option<PathBuf>,
     /// In a Terraform folder, the directory in which Terraform keeps the plugins. A pipeline may
     /// hand on only that one.
     pub terraform_plugins: Option<PathBuf>,
@@ -55,6 +57,15 @@ pub struct Options {
     pub checksums: Option<PathBuf>,
     /// The flags for the commands that errors suggest.
     pub command_hints: CommandHints,
+}
+
+impl Options {
+    /// Returns the directory that plugins are installed in.
+    pub fn installed_directory(&self) -> PathBuf {
+        self.installed
+            .clone()
+            .unwrap_or_else(|| self.root.join(INSTALLED))
+    }
 }
 
 /// The kind of location in which a plugin was found.
@@ -329,15 +340,18 @@ fn chosen(
     looked: &mut Vec<String>,
 ) -> Option<Located> {
     let version = &locked.version;
-    let installed = options.root.join(INSTALLED);
-    let directories = std::iter::once(&installed).chain(&options.terraform_plugins);
+    let own = [options.installed_directory(), options.root.join(INSTALLED)];
+    let directories = own.iter().chain(&options.terraform_plugins);
     let mut seen = directories.flat_map(|it| package::unpacked(it, source, &platform()));
     let mut located = match seen.find(|(seen, _)| seen == version) {
         Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {
             looked.push(format!(
-                "{} names {version}, which is not in ./{INSTALLED}; run {}",
+                "{} names {version}, which is not in {}; run {}",
                 options.lock_file.name(),
+                Path::new(".")
+                    .join(own[0].strip_prefix(&options.root).unwrap_or(&own[0]))
+                    .display(),
                 options.command_hints.quote("init")
             ));
             let wanted = Constraint::exactly(version);

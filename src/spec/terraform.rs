@@ -12,7 +12,8 @@ mod settings;
 mod watched;
 
 pub use backend::{
-    Backend, Completion, Place, SHELTER, Server, Tfstate, check_names, kms_login, place,
+    Backend, Completion, Place, SHELTER, SavedBackend, Server, Tfstate, check_names, kms_login,
+    place, saved_backend,
 };
 pub(crate) use declare::node_declaration;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};

@@ -80,12 +80,21 @@ pub enum Error {
 }
 
 impl Error {
+    /// The kind of I/O error for a bucket that does not exist. `NotFound` would pass for a missing
+    /// object.
+    pub const MISSING_BUCKET: io::ErrorKind = io::ErrorKind::AddrNotAvailable;
+
     /// Returns true if the caller lacks a permission or a key.
     pub fn is_denial(&self) -> bool {
         match self {
             Self::Io { source, .. } => source.kind() == io::ErrorKind::PermissionDenied,
             other => matches!(other, Self::NotReader { .. }),
         }
+    }
+
+    /// Returns true if the store has no bucket of that name.
+    pub fn is_missing_bucket(&self) -> bool {
+        matches!(self, Self::Io { source, .. } if source.kind() == Self::MISSING_BUCKET)
     }
 
     /// Returns true if one object is unusable, as opposed to a failure of the whole backend.

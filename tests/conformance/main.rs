@@ -8,6 +8,7 @@
 mod answers;
 mod case;
 mod expressions;
+mod inits;
 mod program;
 mod requests;
 mod roots;
@@ -33,6 +34,8 @@ fn main() -> ExitCode {
 /// Returns the tests. Those that need OpenTofu or a released provider are ignored by default.
 fn checks() -> Vec<Trial> {
     let mut trials = expressions::checks();
+    trials.push(trial("inits", inits::check));
+    trials.push(trial("inits_in_turns", inits::check_with_opentofu).with_ignored_flag(true));
 
     for case in Case::all("roots") {
         let needs_mirror = case.needs_mirror();
@@ -50,7 +53,10 @@ fn checks() -> Vec<Trial> {
 }
 
 fn recordings() -> Vec<Trial> {
-    let mut trials = vec![trial("expressions", expressions::record)];
+    let mut trials = vec![
+        trial("expressions", expressions::record),
+        trial("inits", inits::record),
+    ];
 
     for case in Case::all("roots") {
         trials.push(case_trial("roots", &case, roots::record));

@@ -164,7 +164,9 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
                 "check that the credentials are for this account and have not expired",
             );
         }
-        (_, "ContainerNotFound") => "create the container, as pravo never does",
+        (_, "ContainerNotFound") => {
+            return Verdict::Failed(Cause::NoBucket, "create the container, as pravo never does");
+        }
         (_, "KeyBasedAuthenticationNotPermitted") => "use an identity, and set use_azuread_auth",
         (_, "AuthorizationFailure") => "check the credentials, and the firewall of the account",
         (403, _) => {

@@ -84,7 +84,12 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
             );
         }
         403 => "pravo needs the role roles/storage.objectUser, on a bucket without retention",
-        404 => "check the name and the endpoint, or create the bucket, as pravo never does",
+        404 => {
+            return Verdict::Failed(
+                Cause::NoBucket,
+                "check the name and the endpoint, or create the bucket, as pravo never does",
+            );
+        }
         412 => "set kms_encryption_key if your organisation demands it",
         _ => "check the settings of the state",
     };

@@ -18,7 +18,7 @@ impl Failure {
                 "; the credentials have expired, so renew them",
             ),
             (_, "RequestTimeTooSkewed") => (Cause::Expired, "; set the clock of this machine"),
-            (_, "NoSuchBucket") => (Cause::Permanent, "; create the bucket, as pravo never does"),
+            (_, "NoSuchBucket") => (Cause::NoBucket, "; create the bucket, as pravo never does"),
             (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch" | "InvalidToken") => {
                 (Cause::Permanent, "; check the credentials")
             }

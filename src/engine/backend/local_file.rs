@@ -68,13 +68,29 @@ pub(crate) fn read(
     place: &Tfstate,
 ) -> Result<Option<Vec<u8>>, pravo_store::Error> {
     let path = real_path(storage, place);
-    // A failure to lock is harmless: pravo writes only into a directory that it can lock.
-    let _turn = File::open(directory_of(&path)).inspect(|it| drop(it.lock_shared()));
+    let copy = copy_of(&path);
 
-    let bytes = storage.read_optional(&place.path)?;
+    // The file is written in place. Its writer holds the lock of the copy for that time, so a read
+    // counts once no write is under way and a second one agrees.
+    let mut bytes = storage.read_optional(&place.path)?;
+    loop {
+        if let Ok(file) = File::open(&copy) {
+            let waited = storage.lock_file(&file, &copy.display());
+            waited.map_err(|source| pravo_store::Error::Io {
+                what: format!("read {place}"),
+                source,
+            })?;
+        }
+
+        let again = storage.read_optional(&place.path)?;
+        if again == bytes && !is_being_written(&copy) {
+            break;
+        }
+        bytes = again;
+    }
+
     let is_torn =
         |bytes: &Vec<u8>| !bytes.is_empty() && serde_json::from_slice::<IgnoredAny>(bytes).is_err();
-    let copy = copy_of(&path);
     if copy.exists() && bytes.as_ref().is_some_and(is_torn) {
         return Err(pravo_store::Error::Broken {
             file: place.to_string(),
@@ -85,6 +101,10 @@ pub(crate) fn read(
         });
     }
     Ok(bytes)
+}
+
+fn is_being_written(copy: &Path) -> bool {
+    File::open(copy).is_ok_and(|it| matches!(it.try_lock(), Err(fs::TryLockError::WouldBlock)))
 }
 
 /// Copies the file to where Terraform keeps its own backup, unless it is absent or empty.
@@ -132,7 +152,6 @@ fn failure(deed: &str, error: &io::Error) -> Error {
 fn replace_at(path: &Path, old: &[u8], new: &[u8]) -> io::Result<bool> {
     let mut file = open(path)?;
     let directory = File::open(directory_of(path))?;
-    directory.lock()?;
 
     let mut present = Vec::new();
     file.read_to_end(&mut present)?;
@@ -147,7 +166,8 @@ fn replace_at(path: &Path, old: &[u8], new: &[u8]) -> io::Result<bool> {
     )?;
     copy.write_all(new)?;
     copy.as_file().sync_all()?;
-    copy.persist(&copy_path)?;
+    copy.as_file().try_lock()?;
+    let _locked = copy.persist(&copy_path)?;
     directory.sync_all()?;
 
     let written = overwrite(&file, new);

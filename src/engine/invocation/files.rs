@@ -2,11 +2,19 @@
 
 use super::Invocation;
 use crate::error::Error;
-use pravo_model::{InputFiles, Syntax};
-use std::fs::{self, Permissions};
+use pravo_model::{Event, InputFiles, Syntax};
+use std::fmt::Display;
+use std::fs::{self, File, Permissions, TryLockError};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// The longest wait for the lock of a file, the part of it that is not shown, and the pause between
+/// two attempts.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
+const SILENT_WAIT: Duration = Duration::from_secs(1);
+const LOCK_PAUSE: Duration = Duration::from_millis(5);
 
 impl Invocation {
     /// Returns the input files of the command, which stay as they were first read.
@@ -18,7 +26,15 @@ impl Invocation {
     pub(crate) fn schema_directory(&self) -> PathBuf {
         match self.syntax {
             Syntax::Cue => pravo_spec::generate::generated_directory(&self.root),
-            Syntax::Terraform => self.root.join(".pravo/schemas"),
+            Syntax::Terraform => self.init_directory().join("schemas"),
+        }
+    }
+
+    /// Returns the directory of pravo's own files that `init` can make again.
+    pub(crate) fn init_directory(&self) -> PathBuf {
+        match self.platform.variable("TF_DATA_DIR") {
+            Some(data) if self.is_folder() => self.root.join(data).join("pravo"),
+            _ => self.root.join(".pravo"),
         }
     }
 
@@ -72,6 +88,30 @@ impl Invocation {
     pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
         let files = self.files().live();
         if_present(files.read(&self.provider_dir.join(path)), path)
+    }
+
+    /// Locks one of pravo's own files against its other commands, which hold that lock only for a
+    /// moment. A longer wait is shown, and then given up.
+    pub(crate) fn lock_file(&self, file: &File, name: &dyn Display) -> io::Result<()> {
+        let started = Instant::now();
+        let mut is_shown = false;
+        loop {
+            match file.try_lock() {
+                Err(TryLockError::WouldBlock) if started.elapsed() < LOCK_TIMEOUT => {}
+                Err(TryLockError::WouldBlock) => {
+                    return Err(io::Error::other(format!(
+                        "another process has locked {name}"
+                    )));
+                }
+                result => return Ok(result?),
+            }
+
+            if started.elapsed() > SILENT_WAIT && !std::mem::replace(&mut is_shown, true) {
+                let message = format!("Waiting for another process, which has locked {name}.");
+                self.emit(&Event::Waiting { message });
+            }
+            std::thread::sleep(LOCK_PAUSE);
+        }
     }
 
     /// Writes an input in the root, which the rest of the command then finds.

@@ -5,7 +5,7 @@ use pravo_actors::plugins::{Bundled, ConfigLocations, LOCK_FILE, LockFile, Optio
 use std::path::PathBuf;
 
 /// The file with the values of `-plugin-dir`, one a line.
-pub(crate) const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
+pub(crate) const PLUGIN_DIRS: &str = "plugin-dirs";
 
 pub(crate) fn places(invocation: &Invocation) -> Places {
     let platform = &invocation.platform;
@@ -33,6 +33,7 @@ pub(crate) fn places(invocation: &Invocation) -> Places {
                 .join(invocation.data_directory())
                 .join("providers")
         }),
+        installed: Some(invocation.init_directory().join("providers")),
         files: invocation.files().clone(),
         lock_file: lock_file(invocation),
         command_hints: invocation.command_hints(),
@@ -76,8 +77,15 @@ pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
 /// Returns the directories that `init` was told to take providers from. They also hold for the CUE
 /// that `pravo adopt` makes of the folder.
 pub(crate) fn plugin_dirs(invocation: &Invocation) -> Vec<PathBuf> {
-    let file = invocation.root.join(PLUGIN_DIRS);
-    let text = invocation.files().read_to_string(&file).unwrap_or_default();
+    // Earlier releases kept the file in the folder, whatever the data directory was.
+    let directories = [invocation.init_directory(), invocation.root.join(".pravo")];
+    let read = |directory: &PathBuf| {
+        invocation
+            .files()
+            .read_to_string(&directory.join(PLUGIN_DIRS))
+            .ok()
+    };
+    let text = directories.iter().find_map(read).unwrap_or_default();
     let lines = text.lines().filter(|line| !line.is_empty());
     lines.map(PathBuf::from).collect()
 }

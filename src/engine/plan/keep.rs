@@ -29,7 +29,7 @@ impl Project {
     /// Checks that a plan can be saved to a file, before the time is spent on making it.
     ///
     /// # Errors
-    /// Fails if the path is no regular file in a writable directory, or ends in `.cue`.
+    /// Fails if the path is a directory, lies in none that can be written, or ends in `.cue`.
     pub fn check_plan_file(&self, path: impl AsRef<Path>) -> Result<(), Error> {
         PlanFile::to_write(&Context::begin(self), path.as_ref()).map(drop)
     }

@@ -64,7 +64,7 @@ impl Git {
         Self {
             program: programs.find(is_program).unwrap_or_else(|| "git".into()),
             directory: home_of(root).to_owned(),
-            variables: platform.public_variables(),
+            variables: variables_for(root, platform),
             cache: Arc::clone(&platform.git_cache),
             files: files.clone(),
         }
@@ -166,6 +166,21 @@ impl Git {
         ];
         self.names(&[&diff, commits, &["--"]].concat())
     }
+}
+
+/// Returns the environment of git. A hook gets variables whose paths start from where the command
+/// was started, while git runs in the root. With only `GIT_DIR`, it would take that for the top.
+fn variables_for(root: &Path, platform: &Platform) -> Vec<(OsString, OsString)> {
+    let mut variables = platform.public_variables();
+    for name in ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"] {
+        let path = platform.variable(name).map(|it| platform.start.join(it));
+        variables.extend(path.map(|it| (name.into(), it.into())));
+    }
+    if platform.variable("GIT_DIR").is_some() && platform.variable("GIT_WORK_TREE").is_none() {
+        let top = checkout_of(root).unwrap_or(&platform.start);
+        variables.push(("GIT_WORK_TREE".into(), top.into()));
+    }
+    variables
 }
 
 /// Leaves out the environment, which may hold secrets.

@@ -9,10 +9,14 @@ use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_model::meta::{Cloud, Meta};
 use pravo_model::time::brief_span;
 use pravo_model::{BucketLocation, Event, LeaseStatus, Lock, LockKind, StateLocation};
+use pravo_store::META;
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, Patience, RECORDS, State, Waiter};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+/// The time that `init` waits to hear whether a bucket exists.
+const PROBE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// The clock skew above which a bucket's clock is used instead of this machine's.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
@@ -129,6 +133,29 @@ impl Storage {
             .map(|text| text.parse::<std::num::NonZeroU32>())
             .transpose()
             .map_err(|_| Error::failed("AWS_MAX_ATTEMPTS: want a positive integer"))?;
+        self.open_bucket(location, cache, unset, attempts.map(u32::from))
+    }
+
+    /// Returns true if the store answers at once that a bucket does not exist. Without credentials
+    /// or a network, nothing is known.
+    pub(crate) fn is_missing(&self, location: &BucketLocation) -> bool {
+        let ask = || {
+            let bucket = self.open_bucket(location, None, &[], Some(1))?;
+            self.wait(async {
+                let answer = tokio::time::timeout(PROBE_TIMEOUT, bucket.get(META)).await;
+                Ok::<_, Error>(matches!(answer, Ok(Err(error)) if error.is_missing_bucket()))
+            })
+        };
+        ask().unwrap_or(false)
+    }
+
+    fn open_bucket(
+        &self,
+        location: &BucketLocation,
+        cache: Option<PathBuf>,
+        unset: &[&str],
+        attempts: Option<u32>,
+    ) -> Result<Arc<Bucket>, Error> {
         let variables = self
             .platform
             .public_variables()
@@ -138,7 +165,7 @@ impl Storage {
 
         let options = Options {
             cache,
-            attempts: attempts.map(u32::from),
+            attempts,
             patience: self.patience(),
             variables: variables.collect(),
             directory: self.root.clone(),

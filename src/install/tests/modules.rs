@@ -137,6 +137,23 @@ fn an_installed_module_needs_no_network() {
 }
 
 #[test]
+fn one_init_asks_the_registry_each_question_once() {
+    let (server, root) = registry(Arc::default());
+    let installer = Installer::new(root.options.clone(), &|_| {}).unwrap();
+    let mut modules = root.modules();
+    for key in ["one", "two", "three"] {
+        let request = ModuleRequest {
+            key,
+            ..call(NET, None)
+        };
+        modules.install(&installer, request).unwrap();
+    }
+
+    let paths = Vec::from_iter(server.asked().into_iter().map(|it| it.path));
+    assert_eq!(paths.len(), 3, "{paths:?}");
+}
+
+#[test]
 fn a_release_whose_files_have_changed_is_refused() {
     let suffix = Arc::default();
     let (_, root) = registry(Arc::clone(&suffix));

@@ -5,6 +5,7 @@
 //! that say which state is meant have a row. A setting in a nested object is named by its path,
 //! such as `endpoints.s3`.
 
+use super::Dialect;
 use SettingKind::{Flag, List, Map, Secret, Text};
 
 /// A setting of a backend.
@@ -72,6 +73,39 @@ pub fn settings_of(backend: &str) -> Option<&'static [BackendSetting]> {
         _ => return None,
     })
 }
+
+/// Returns all settings that a tool has for a backend, or none if that list is not known. For `s3`
+/// they are those of OpenTofu 1.11 and Terraform 1.15.
+pub fn settings_in_checksum(backend: &str, dialect: Dialect) -> Vec<&'static str> {
+    let (rows, lacking): (_, &[&str]) = match (backend, dialect) {
+        ("local", _) => (LOCAL, &[]),
+        ("s3", Dialect::OpenTofu) => (S3, S3_NOT_IN_OPENTOFU),
+        ("s3", Dialect::Terraform) => (S3, S3_NOT_IN_TERRAFORM),
+        _ => return Vec::new(),
+    };
+    let names = rows.iter().map(|it| it.name);
+    names.filter(|it| !lacking.contains(it)).collect()
+}
+
+const S3_NOT_IN_OPENTOFU: &[&str] = &[
+    "assume_role.source_identity",
+    "endpoints.sso",
+    "use_legacy_workflow",
+];
+
+const S3_NOT_IN_TERRAFORM: &[&str] = &[
+    "assume_role_duration_seconds",
+    "assume_role_policy",
+    "assume_role_policy_arns",
+    "assume_role_tags",
+    "assume_role_transitive_tag_keys",
+    "external_id",
+    "lock_tags",
+    "role_arn",
+    "session_name",
+    "state_tags",
+    "use_legacy_workflow",
+];
 
 const LOCAL: &[BackendSetting] = &[place("path"), place("workspace_dir")];
 

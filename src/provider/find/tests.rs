@@ -239,6 +239,7 @@ fn directory(config: &str) -> (tempfile::TempDir, Options) {
     let config = config.replace("HERE", directory.path().to_str().unwrap());
     std::fs::write(directory.path().join("rc"), config).unwrap();
     let options = Options {
+        installed: None,
         terraform_plugins: None,
         config: ConfigLocations {
             named: Some(directory.path().join("rc")),

@@ -2,11 +2,13 @@
 
 mod kinds;
 mod place;
+mod saved;
 mod server;
 mod tfstate;
 mod written;
 
 pub use place::{Place, kms_login};
+pub use saved::SavedBackend;
 pub use server::Server;
 pub use tfstate::{SHELTER, Tfstate};
 pub use written::check_names;
@@ -40,14 +42,32 @@ pub struct Backend {
 
 /// The settings that complete a `backend` block.
 #[derive(Clone)]
-pub struct Completion {
-    /// The type of the backend that they were given for.
-    pub kind: String,
-    /// The settings.
-    pub settings: Entries,
-    /// True if the settings override those of the block, as flags do. The settings that Terraform
-    /// has saved do not, because they include an old copy of the block.
-    pub overrides: bool,
+pub enum Completion {
+    /// The values of `-backend-config`, which override those of the block.
+    Flags(SavedBackend),
+    /// All settings that Terraform has saved. They include a copy of the block, so they override it
+    /// only while it is as it was.
+    OfTerraform(SavedBackend),
+}
+
+impl Completion {
+    fn complete(&self, kind: &str, block: &Entries) -> Entries {
+        let (saved, overrides) = match self {
+            Self::Flags(saved) => (saved, true),
+            Self::OfTerraform(saved) => (saved, saved.is_of_block(block)),
+        };
+
+        let mut settings = block.clone();
+        for (name, given) in saved.entries().iter().filter(|_| saved.kind == kind) {
+            let is_open = block
+                .get(name)
+                .is_none_or(|it| it.is_null() || it.as_str() == Some(""));
+            if !given.is_null() && (is_open || overrides) {
+                settings.insert(name, given.clone());
+            }
+        }
+        settings
+    }
 }
 
 impl Backend {
@@ -96,6 +116,20 @@ pub fn place(root: &Configuration, options: &Options) -> Result<Place, SpecError
     Block::of(root, options.completion.as_ref())?.place(options)
 }
 
+/// Returns what Terraform's `init` would save for a root, unless that has no backend block.
+///
+/// # Errors
+/// Fails if a setting is wrong.
+pub fn saved_backend(
+    root: &Configuration,
+    completion: Option<&Completion>,
+    dialect: pravo_model::meta::Dialect,
+) -> Result<Option<SavedBackend>, SpecErrors> {
+    let completed = Block::of(root, completion)?.settings;
+    let block = root.backend()?;
+    Ok(block.map(|it| SavedBackend::of_block(&it.kind, &it.settings, &completed, dialect)))
+}
+
 /// A completed `backend` block, or the one that a root without any implies.
 struct Block {
     kind: String,
@@ -113,17 +147,10 @@ impl Block {
             });
         };
 
-        let mut settings = written.settings;
-        if let Some(completion) = completion.filter(|it| it.kind == written.kind) {
-            for (name, given) in &completion.settings {
-                let is_open = settings
-                    .get(name)
-                    .is_none_or(|it| it.is_null() || it.as_str() == Some(""));
-                if !given.is_null() && (is_open || completion.overrides) {
-                    settings.insert(name, given.clone());
-                }
-            }
-        }
+        let settings = match completion {
+            Some(completion) => completion.complete(&written.kind, &written.settings),
+            None => written.settings,
+        };
         Ok(Self {
             kind: written.kind,
             settings,

@@ -184,6 +184,28 @@ impl Configuration {
             .collect()
     }
 
+    /// Returns the names of the variables whose `TF_VAR_` has another value than they have,
+    /// although no `-var` or automatic file overrides it. A saved plan does that.
+    pub fn overridden_in_environment(&self) -> Vec<&str> {
+        let is_overridden = |index: usize, variable: &Variable| {
+            let name = format!("TF_VAR_{}", variable.name);
+            let text = self.host.variable(&name)?;
+            let given = Given::Text(Source::new(&name, &text)).value_for(variable);
+            Some(equals(&given.ok()?, &self.root_value(index).ok()?) == Some(false))
+        };
+        let is_flag = |name: &str| {
+            let mut flags = self.inputs.assignments.iter();
+            flags.any(|it| matches!(it, Assignment::Value(own, _) if own == name))
+        };
+
+        let variables = self.text(ROOT).variables.iter().enumerate();
+        let overridden = variables.filter(|(index, it)| is_overridden(*index, it) == Some(true));
+        let names = overridden.map(|(_, it)| it.name.as_str());
+        names
+            .filter(|name| !is_flag(name) && !self.from_automatic_files.iter().any(|it| it == name))
+            .collect()
+    }
+
     /// Returns the names of those that get their values from `terraform.tfvars` and its like.
     pub fn variables_from_automatic_files(&self) -> Vec<&str> {
         self.from_automatic_files

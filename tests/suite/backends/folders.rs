@@ -210,3 +210,26 @@ fn a_state_is_taken_along_from_a_bucket_to_another_key() {
     estate.ends(0, "plan -var size=17 -detailed-exitcode");
     estate.ends(0, "state verify");
 }
+
+#[test]
+fn a_misspelt_bucket_is_nothing_to_migrate_from() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    let init = format!("init -backend-config=key={KEY}");
+
+    let misspelt = format!("{init} -reconfigure -backend-config=bucket=misspelt");
+    has(&estate.ends(0, &misspelt), "does not exist");
+
+    estate.ends(0, &init);
+    estate.ends(0, "plan -detailed-exitcode");
+}
+
+#[test]
+fn a_lock_on_the_folder_holds_up_no_command() {
+    let estate = folder();
+    let directory = std::fs::File::open(&estate.world.dir).unwrap();
+    directory.lock().unwrap();
+
+    estate.apply();
+    estate.ends(0, "plan -detailed-exitcode");
+}

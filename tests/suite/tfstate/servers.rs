@@ -7,6 +7,7 @@ use crate::support::folder::{SETTING, folder};
 use crate::support::world::{World, has, text};
 use pravo_test_bucket::{StateServer, TOKEN};
 use serde_json::{Value, json};
+use std::os::unix::fs::PermissionsExt;
 
 const KINDS: [&str; 3] = ["http", "cloud", "remote"];
 
@@ -96,7 +97,7 @@ fn a_trial_plan_only_reads_and_the_first_write_asks_for_settings() {
             &estate.ends(1, "plan"),
             "would replace what pravo has recorded",
         );
-        assert_eq!(estate.world.holding(".terraform", TOKEN), [""; 0]);
+        assert_only_in_terraforms_record(&estate, TOKEN);
         assert_eq!(estate.world.holding("records", TOKEN), [""; 0]);
     }
 }
@@ -299,7 +300,7 @@ fn a_server_without_runs_needs_no_execution_mode() {
 }
 
 #[test]
-fn the_query_of_an_address_is_neither_shown_nor_saved() {
+fn the_query_of_an_address_is_not_shown_and_saved_only_for_terraform() {
     let server = StateServer::start();
     let estate = on_server("http", &server);
     let set_query = |query: &str| {
@@ -320,10 +321,11 @@ fn the_query_of_an_address_is_neither_shown_nor_saved() {
     ] {
         assert!(!estate.ends(0, line).contains("hush-query"), "{line}");
     }
+    assert_only_in_terraforms_record(&estate, "hush-query");
     assert_eq!(
         estate.world.holding(".", "hush-query").len(),
-        1,
-        "only the block has it"
+        2,
+        "only the block and its record have it"
     );
 
     set_query("code=other");
@@ -448,4 +450,13 @@ fn takes_turns_with_opentofu() {
 #[ignore = "needs terraform"]
 fn takes_turns_with_terraform() {
     take_turns_with("terraform");
+}
+
+/// Terraform takes its login from its record of the backend, which then has to be private.
+fn assert_only_in_terraforms_record(estate: &Estate, secret: &str) {
+    for path in estate.world.holding(".terraform", secret) {
+        assert_eq!(path, ".terraform/terraform.tfstate");
+        let metadata = std::fs::metadata(estate.world.dir.join(path)).unwrap();
+        assert_eq!(metadata.permissions().mode() & 0o077, 0);
+    }
 }

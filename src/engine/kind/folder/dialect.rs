@@ -216,7 +216,7 @@ impl Folder<'_> {
         let old =
             pravo_spec::decode(self.read_input(TERRAFORM_LOCK_FILE)?.unwrap_or_default()).text;
         let text = format!("# This file is shared with \"tofu init\".\n{old}");
-        self.write_input(TERRAFORM_LOCK_FILE, text.as_bytes(), 0o644)
+        self.write_input(TERRAFORM_LOCK_FILE, text.as_bytes(), 0o666)
     }
 
     /// `pravo init` reports the errors of the lock file.

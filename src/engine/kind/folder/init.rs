@@ -11,9 +11,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions, InitReport, InstalledProvider, emit, options};
 use crate::invocation::plugins::{lock_file, warn_of_missing_configuration};
-use crate::invocation::write;
 use crate::project::Project;
-use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
@@ -69,7 +67,6 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     warn_of_missing_configuration(context);
     let root = Folder::of(context).read_root()?;
     context.storage.uncover_readers_file();
-    write(&context.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)?;
     let moved = super::switch::initialise(context, &root, arguments)?;
     context.folder_facts.moved_workspaces.get_or_init(|| moved);
 

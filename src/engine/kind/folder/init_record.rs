@@ -1,20 +1,29 @@
-//! The backend that a folder was initialised for, by pravo and by Terraform.
+//! All that `init` leaves behind to say which state a folder uses.
 //!
-//! Each tool keeps a file in the data directory. Every command compares the place that the folder
-//! names now with both files, so that a changed backend is never taken for an empty state.
+//! The backend is recorded in Terraform's own file in the data directory, which is the one that
+//! people delete to forget it. pravo's file adds the flags and the place, and is void without it.
+//! A note in the folder outlasts both, and shows that an `init` is due.
 //!
-//! Read next: `switch.rs`, which lets `init` change the place.
+//! Every command compares the place that the folder names now with the records, so that a changed
+//! backend is never taken for an empty state.
+//!
+//! Read next: `init_record/choice.rs`, and `switch.rs`, which lets `init` change the place.
+
+mod choice;
 
 use super::Folder;
 use super::stored_file::read_tfstate;
 use super::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::write;
+use crate::storage::{IGNORE_FILE, IGNORED};
 use crate::tfstate::TfstateContents;
+use choice::{Choice, Origin, Traces};
 use pravo_model::meta::Dialect;
-use pravo_model::{Data, Diagnostic, Entries, Mode, StateLocation, json};
+use pravo_model::{Diagnostic, Entries, Mode, StateLocation, json};
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, Completion, Place};
+use pravo_spec::terraform::{Backend, Completion, Place, SavedBackend};
 use serde::{Deserialize, Serialize};
 use std::fs;
 
@@ -27,24 +36,22 @@ const TERRAFORM_FILE: &str = "terraform.tfstate";
 /// The one file that `3e36180` kept for all data directories. It has no place.
 const EARLIER_FILE: &str = ".pravo/backend.json";
 
+/// The note in the folder that an `init` has run, with whatever data directory.
+const NOTE: &str = ".pravo/initialised";
+
 /// The content of pravo's file. Terraform's has `backend` in the same form.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct BackendFile {
     /// The values of `-backend-config`. Without them, Terraform's settings complete the block.
-    pub(super) backend: Option<SavedSettings>,
+    pub(super) backend: Option<SavedBackend>,
     /// The place, unless the block was incomplete.
     pub(super) place: Option<Place>,
     /// The location of pravo's state at the last write, in the workspace of `place`.
     pub(super) state: Option<StateLocation>,
     /// The dialect that this state had, for the commands that do not open it.
     pub(super) dialect: Option<Dialect>,
-}
-
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct SavedSettings {
-    #[serde(rename = "type")]
-    pub(super) kind: String,
-    pub(super) config: serde_json::Map<String, serde_json::Value>,
+    #[serde(default)]
+    origin: Origin,
 }
 
 /// The files of both tools.
@@ -53,7 +60,9 @@ pub(super) struct InitRecord {
     pub(super) own: BackendFile,
     /// True if `own` is the file of an earlier release.
     pub(super) is_earlier: bool,
-    pub(super) terraform: Option<SavedSettings>,
+    pub(super) terraform: Option<SavedBackend>,
+    /// The origin of pravo's file as it was found, also if it is void.
+    found: Option<Origin>,
 }
 
 /// A place that the folder named before.
@@ -63,50 +72,80 @@ pub(super) struct FormerPlace {
     evidence: &'static str,
 }
 
-impl SavedSettings {
-    fn entries(&self) -> Entries {
-        let values = self.config.iter().map(|(name, value)| {
-            let data = json::from_plain(value).unwrap_or(Data::Unknown);
-            (name.as_str(), data)
-        });
-        values.collect()
-    }
-
-    /// Returns the place that these settings name by themselves.
-    fn place(&self, context: &Context, workspace: &str) -> Place {
-        Place::new(&self.kind, &self.entries(), context.host(), workspace)
-            .unwrap_or_else(|_| Place::unknown(&self.kind))
-    }
+/// Returns the place that saved settings name by themselves.
+fn place_of(saved: &SavedBackend, context: &Context, workspace: &str) -> Place {
+    Place::new(&saved.kind, &saved.entries(), context.host(), workspace)
+        .unwrap_or_else(|_| Place::unknown(&saved.kind))
 }
 
 impl InitRecord {
     pub(super) fn read(context: &Context) -> Result<Self, Error> {
-        let mut files = Self {
-            terraform: Self::read_terraform(context)?,
-            ..Self::default()
-        };
-        if let Some(own) = read_file(context, &in_data_directory(context, OWN_FILE))? {
-            files.own = own;
-        } else if let Some(earlier) = read_file(context, EARLIER_FILE)? {
-            files.own = earlier;
-            files.is_earlier = true;
+        let mut files = Self::of_terraform(context)?;
+        let mut own = read_file(context, &in_data_directory(context, OWN_FILE))?;
+        if own.is_none() {
+            own = read_file(context, EARLIER_FILE)?;
+            files.is_earlier = own.is_some();
         }
+
+        files.found = own.as_ref().map(|it| it.origin);
+        let is_void = files.found == Some(Origin::Init) && files.terraform.is_none();
+        files.own = own.filter(|_| !is_void).unwrap_or_default();
         Ok(files)
     }
 
-    pub(super) fn read_terraform(context: &Context) -> Result<Option<SavedSettings>, Error> {
+    /// Reads only Terraform's file.
+    pub(super) fn of_terraform(context: &Context) -> Result<Self, Error> {
         let file = read_file(context, &in_data_directory(context, TERRAFORM_FILE))?;
-        Ok(file.and_then(|it| it.backend))
+        Ok(Self {
+            terraform: file.and_then(|it| it.backend),
+            ..Self::default()
+        })
+    }
+
+    /// Notes in the folder that an `init` has begun, unless the folder is read-only.
+    pub(super) fn note_init(context: &Context) {
+        let text = "An init has run in this folder, so its backend block alone chooses no state.\n";
+        for (path, text) in [(IGNORE_FILE, IGNORED), (NOTE, text)] {
+            let path = context.root.join(path);
+            if !path.exists()
+                && let Err(error) = write(&path, text.as_bytes(), 0o666)
+            {
+                return tracing::debug!(%error, "the folder has no note of its init");
+            }
+        }
+    }
+
+    /// Makes sure that it will show if Terraform's record is deleted. Neither its own `init` nor
+    /// that of an earlier release has seen to that.
+    fn rely_on_terraform(&mut self, context: &Context) {
+        Self::note_init(context);
+        if self.found == Some(Origin::EarlierRelease) && !self.is_earlier {
+            self.own.origin = Origin::Init;
+            if let Err(error) = self.save_own(context) {
+                tracing::debug!(%error, "the record of an earlier init stays as it is");
+            }
+        }
+    }
+
+    fn has_init_run(&self, context: &Context) -> bool {
+        let exists = |path: &str| context.files().exists(&context.provider_dir.join(path));
+        let installed = ["providers", "modules"].map(|it| in_data_directory(context, it));
+
+        // Terraform's `init` may leave nothing but its record, and then that was deleted.
+        let usual = context.provider_dir.join(".terraform");
+        let is_emptied = context.files().names(&usual).is_ok_and(|it| it.is_empty());
+
+        // The `init` of earlier releases left no note, but always told git what to ignore.
+        exists(NOTE)
+            || installed.iter().any(|it| exists(it))
+            || is_emptied
+            || self.found.is_none() && exists(IGNORE_FILE)
     }
 
     /// Returns the settings that pravo's `init` was given, or else those of Terraform's.
     pub(super) fn completion(&self) -> Option<Completion> {
-        let saved = self.own.backend.as_ref().or(self.terraform.as_ref())?;
-        Some(Completion {
-            kind: saved.kind.clone(),
-            settings: saved.entries(),
-            overrides: self.own.backend.is_some(),
-        })
+        let flags = self.own.backend.clone().map(Completion::Flags);
+        flags.or_else(|| self.terraform.clone().map(Completion::OfTerraform))
     }
 
     /// Returns true if the file of an earlier release may belong to another data directory.
@@ -115,8 +154,8 @@ impl InitRecord {
     }
 
     /// Returns the place that Terraform was initialised for, if it is another one than `now`.
-    pub(super) fn other_place_of_terraform(&self, context: &Context, now: &Place) -> Option<Place> {
-        let theirs = self.terraform.as_ref()?.place(context, &now.workspace);
+    fn other_place_of_terraform(&self, context: &Context, now: &Place) -> Option<Place> {
+        let theirs = place_of(self.terraform.as_ref()?, context, &now.workspace);
         (!theirs.has_same_backend(now)).then_some(theirs)
     }
 
@@ -139,7 +178,7 @@ impl InitRecord {
             .place
             .as_ref()
             .map(|it| self.with_login(context, it));
-        let own = own.or_else(|| Some(flags?.place(context, &now.workspace)));
+        let own = own.or_else(|| Some(place_of(flags?, context, &now.workspace)));
         if let Some(found) = own.and_then(|it| former("pravo was initialised for", it)) {
             return Ok(Some(found));
         }
@@ -166,10 +205,10 @@ impl InitRecord {
         let theirs = self
             .terraform
             .as_ref()
-            .filter(|it| it.place(context, &place.workspace).has_same_backend(place));
+            .filter(|it| place_of(it, context, &place.workspace).has_same_backend(place));
         let flags = self.own.backend.as_ref().filter(|it| it.kind == place.kind);
-        let mut saved = theirs.map(SavedSettings::entries).unwrap_or_default();
-        for (name, value) in flags.map(SavedSettings::entries).unwrap_or_default() {
+        let mut saved = theirs.map(SavedBackend::entries).unwrap_or_default();
+        for (name, value) in flags.map(SavedBackend::entries).unwrap_or_default() {
             saved.insert(name, value);
         }
         place.with_saved_settings(&saved, context.host())
@@ -270,15 +309,52 @@ impl InitRecord {
         Ok(file_has_resources(context, place)?.then(|| format!("{place} has resources")))
     }
 
-    /// Writes pravo's file.
-    pub(super) fn save(&self, context: &Context) -> Result<(), Error> {
+    /// Writes the records of an `init`. If the folder has a block, `backend` is its completed form
+    /// and the settings that complete it.
+    pub(super) fn save(
+        &mut self,
+        context: &Context,
+        backend: Option<(SavedBackend, SavedBackend)>,
+    ) -> Result<(), Error> {
+        let path = in_data_directory(context, TERRAFORM_FILE);
+        match (backend, &self.terraform) {
+            // Terraform's own checksum covers settings that pravo does not know.
+            (Some((new, _)), Some(old)) if new.has_same_settings(old) => {}
+            (Some((new, flags)), _) => {
+                let file = serde_json::json!({"version": 3, "backend": new});
+                write_record(context, &path, &file, Some(&new))?;
+
+                // The old copy of the block must not fill in a setting that is removed later.
+                self.own.backend.get_or_insert(flags);
+                self.terraform = Some(new);
+            }
+            (None, Some(_)) => {
+                remove(context, &path)?;
+                self.terraform = None;
+            }
+            (None, None) => {}
+        }
+
+        self.own.origin = match self.terraform {
+            Some(_) => Origin::Init,
+            None => Origin::LastUse,
+        };
+        self.save_own(context)?;
+        if self.is_earlier {
+            remove(context, EARLIER_FILE)?;
+        }
+        Ok(())
+    }
+
+    fn save_own(&self, context: &Context) -> Result<(), Error> {
         let path = in_data_directory(context, OWN_FILE);
-        context.write_input(&path, json::pretty(&self.own).as_bytes(), 0o600)
+        write_record(context, &path, &self.own, self.own.backend.as_ref())
     }
 }
 
 impl Folder<'_> {
-    /// Fails if a folder names another place than the one that it was initialised for.
+    /// Fails unless the folder names the place that it was initialised for, or has never been
+    /// initialised.
     pub(crate) fn check_place(&self, settings: &Settings) -> Result<(), Error> {
         let Some(Backend {
             place, position, ..
@@ -290,20 +366,51 @@ impl Folder<'_> {
             return Ok(());
         }
 
-        let files = InitRecord::read(self)?;
+        let mut files = InitRecord::read(self)?;
+        if files.terraform.is_some() {
+            files.rely_on_terraform(self);
+        }
         if files.is_doubtful(self) {
             self.warn_once(format!(
                 "{EARLIER_FILE} names {place} for every TF_DATA_DIR; run {} once for each",
                 self.command("init -backend-config")
             ));
         }
-        match files.former_place(self, place, Some(&settings.state))? {
-            None => Ok(()),
-            Some(former) => {
-                let error = files.refusal(self, &former, place).at(position.as_ref());
-                Err(Error::Specification(vec![error]))
-            }
-        }
+        let choice = choice::choose(Traces {
+            has_backend_block: position.is_some(),
+            has_terraform_record: files.terraform.is_some(),
+            own_record: files.found,
+            has_init_run: files.has_init_run(self),
+        });
+
+        let error = match files.former_place(self, place, Some(&settings.state))? {
+            Some(former) => files.refusal(self, &former, place),
+            // A saved plan names its state, and is stale in any other.
+            None if self.planned.is_some() => return Ok(()),
+            None => match choice {
+                Choice::Recorded => return Ok(()),
+                Choice::OfBlock => {
+                    self.warn_once(format!(
+                        "no init has run here, so the state is {place}, as the backend block says"
+                    ));
+                    return Ok(());
+                }
+                Choice::NeedsInit => self.needs_init(),
+            },
+        };
+        Err(Error::Specification(vec![error.at(position.as_ref())]))
+    }
+
+    fn needs_init(&self) -> Diagnostic {
+        let summary = format!(
+            "the backend is not initialised: {} has no record of it",
+            self.data_directory()
+        );
+        Diagnostic::error(summary).with_help(format!(
+            "run {} with any -backend-config of this environment, or set TF_DATA_DIR as it was \
+             for that",
+            self.command("init")
+        ))
     }
 
     /// Notes where the state of a folder is, also for one that no `init` has looked at.
@@ -319,13 +426,18 @@ impl Folder<'_> {
             files.own.place = Some(place.clone());
             files.own.state = Some(state.clone());
             files.own.dialect = dialect;
+            files.own.origin = match files.found {
+                _ if files.terraform.is_some() => Origin::Init,
+                Some(Origin::EarlierRelease) => Origin::EarlierRelease,
+                _ => Origin::LastUse,
+            };
 
             // The JSON forms are compared, because they leave out the credentials.
             let is_unchanged = json::pretty(&files.own) == before;
             if is_unchanged || files.is_doubtful(self) || self.options.state_file.is_some() {
                 return Ok(());
             }
-            files.save(self)
+            files.save_own(self)
         };
         if let Err(error) = remember() {
             self.warn_once(format!("a change of the backend may go unnoticed: {error}"));
@@ -339,20 +451,21 @@ impl Folder<'_> {
     }
 }
 
-/// Removes the file of an earlier release, once pravo's own has taken its place.
-pub(super) fn remove_earlier_file(context: &Context) -> Result<(), Error> {
-    fs::remove_file(context.root.join(EARLIER_FILE))
-        .map_err(|error| Error::failed(format!("cannot remove {EARLIER_FILE}: {error}")))
+/// Writes a record. Only its owner can read one whose settings may hold a secret.
+fn write_record(
+    context: &Context,
+    path: &str,
+    record: &impl Serialize,
+    settings: Option<&SavedBackend>,
+) -> Result<(), Error> {
+    let is_private = settings.is_some_and(|it| it.may_hold_secret(context.host()));
+    let mode = if is_private { 0o600 } else { 0o666 };
+    context.write_input(path, json::pretty(record).as_bytes(), mode)
 }
 
-/// Renames Terraform's backend file, so that Terraform asks for an `init` too. Returns the new
-/// path.
-pub(super) fn set_terraform_file_aside(context: &Context) -> Result<String, Error> {
-    let path = in_data_directory(context, TERRAFORM_FILE);
-    let aside = format!("{path}.before-pravo");
-    fs::rename(context.root.join(&path), context.root.join(&aside))
-        .map_err(|error| Error::failed(format!("cannot move {path} to {aside}: {error}")))?;
-    Ok(aside)
+fn remove(context: &Context, path: &str) -> Result<(), Error> {
+    fs::remove_file(context.root.join(path))
+        .map_err(|error| Error::failed(format!("cannot remove {path}: {error}")))
 }
 
 /// Returns true if the state file of a place has resources, or is encrypted and so may have.

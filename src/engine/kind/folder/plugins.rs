@@ -33,9 +33,9 @@ impl Folder<'_> {
     pub(super) fn remember_plugin_dirs(&self, directories: &[PathBuf]) -> Result<(), Error> {
         let lines = directories.iter().map(|it| format!("{}\n", it.display()));
         write(
-            &self.root.join(PLUGIN_DIRS),
+            &self.init_directory().join(PLUGIN_DIRS),
             String::from_iter(lines).as_bytes(),
-            0o644,
+            0o666,
         )
     }
 

@@ -4,6 +4,7 @@
 //! state moves into a directory beside it, and leaves a link where earlier releases look for it.
 
 use super::Folder;
+use crate::context::Context;
 use crate::invocation::write;
 use pravo_model::StateLocation;
 use pravo_spec::terraform::{Backend, SHELTER};
@@ -29,7 +30,9 @@ impl Folder<'_> {
             return;
         };
 
-        if let Err(error) = move_and_link(&self.root.join(&usual), &self.root.join(&sheltered)) {
+        if let Err(error) =
+            move_and_link(self, &self.root.join(&usual), &self.root.join(&sheltered))
+        {
             self.warn_once(format!(
                 "\"terraform workspace delete\" would delete {}, which can't be moved to {}: {error}",
                 usual.display(),
@@ -39,7 +42,7 @@ impl Folder<'_> {
     }
 }
 
-fn move_and_link(usual: &Path, sheltered: &Path) -> io::Result<()> {
+fn move_and_link(context: &Context, usual: &Path, sheltered: &Path) -> io::Result<()> {
     let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|it| it.is_dir());
     // If the directory of a workspace is a symbolic link, Terraform deletes only the link.
     if !is_directory(usual) || !usual.parent().is_some_and(is_directory) {
@@ -49,7 +52,7 @@ fn move_and_link(usual: &Path, sheltered: &Path) -> io::Result<()> {
     let notice = sheltered.with_file_name("terraform.tfstate");
     write(&notice, NOTICE.as_bytes(), 0o644).map_err(io::Error::other)?;
     let directory = fs::File::open(notice.with_file_name(""))?;
-    directory.lock()?;
+    context.lock_file(&directory, &SHELTER)?;
     if !is_directory(usual) {
         return Ok(());
     }

@@ -1,14 +1,11 @@
 //! The part of `pravo init` that records the place of a folder's state, or changes it.
 //!
-//! Another place is taken only with `-reconfigure` or `-migrate-state`. pravo's file is written
+//! Another place is taken only with `-reconfigure` or `-migrate-state`. The records are written
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
 use super::compare::read_if_changed;
-use super::init_record::{
-    BackendFile, FormerPlace, InitRecord, SavedSettings, remove_earlier_file,
-    set_terraform_file_aside,
-};
+use super::init_record::{BackendFile, FormerPlace, InitRecord};
 use super::stored_file::{StoredFile, read_tfstate};
 use super::take_over::{last_version, sync_of};
 use super::workspace::in_backend;
@@ -22,7 +19,7 @@ use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Data, StateLocation, json};
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, Options, Place};
+use pravo_spec::terraform::{Backend, Options, Place, SavedBackend, saved_backend};
 use pravo_store::{Overwrite, State};
 use pravo_terraform::{Assignment, Configuration};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -60,16 +57,16 @@ pub(super) fn initialise(
 ) -> Result<Vec<String>, Error> {
     let mut moved = Vec::new();
     let change = options.backend_change;
+    InitRecord::note_init(context);
     if change == BackendChange::Ignore && options.backend.is_none() {
         return Ok(moved);
     }
 
     let before = match InitRecord::read(context) {
         Ok(files) => files,
-        Err(_) if change == BackendChange::Reconfigure => InitRecord {
-            terraform: InitRecord::read_terraform(context).unwrap_or_default(),
-            ..InitRecord::default()
-        },
+        Err(_) if change == BackendChange::Reconfigure => {
+            InitRecord::of_terraform(context).unwrap_or_default()
+        }
         Err(error) => return Err(error),
     };
     let mut switch = Switch {
@@ -88,7 +85,11 @@ pub(super) fn initialise(
     };
 
     let former = switch.former_place(&place)?;
+    let is_missing =
+        |it: &FormerPlace| is_bucket_missing(context, &it.place.reachable_from(&place));
     match (change, &former) {
+        // A misspelt bucket has no state to take along or to leave.
+        (_, Some(former)) if is_missing(former) => switch.leave(None, &place),
         (BackendChange::Refuse | BackendChange::Ignore, None) => {}
         (BackendChange::Refuse | BackendChange::Ignore, Some(former)) => {
             let error = switch.before.refusal(context, former, &place);
@@ -99,6 +100,14 @@ pub(super) fn initialise(
             let old = former.map_or_else(|| place.clone(), |it| it.place);
             moved = switch.migrate(&old.reachable_from(&place))?;
         }
+    }
+
+    let is_known = |it: &Place| it.has_same_backend(&place);
+    if !switch.before.own.place.as_ref().is_some_and(is_known) && is_bucket_missing(context, &place)
+    {
+        context.warn(&format!(
+            "the bucket of {place} does not exist; correct the backend, or create the bucket"
+        ));
     }
     switch.finish(place).map(|()| moved)
 }
@@ -115,22 +124,8 @@ impl Switch<'_> {
             flags => flags.unwrap_or_default(),
         };
 
-        self.after.own.backend = None;
-        if !(flags.is_empty() && self.has_terraform_moved_on()) {
-            self.after.own.backend = Some(saved_settings(self.context, self.root, flags)?);
-        }
+        self.after.own.backend = Some(saved_settings(self.context, self.root, flags)?);
         Ok(true)
-    }
-
-    /// Returns true if Terraform's own `init` has gone to another place since pravo's, and the
-    /// block fits that place. Its settings are then the ones that are meant.
-    fn has_terraform_moved_on(&self) -> bool {
-        let is_other = |place: &Place| {
-            let theirs = self.before.other_place_of_terraform(self.context, place);
-            theirs.is_some()
-        };
-        let own = self.before.own.place.as_ref();
-        own.is_some_and(is_other) && self.place(&self.after).is_ok_and(|it| !is_other(&it))
     }
 
     fn former_place(&mut self, now: &Place) -> Result<Option<FormerPlace>, Error> {
@@ -363,26 +358,23 @@ impl Switch<'_> {
     }
 
     fn finish(mut self, place: Place) -> Result<(), Error> {
-        let theirs = self.before.other_place_of_terraform(self.context, &place);
         if self.after.own.state.is_none() {
             self.after.own.place = Some(place);
         }
-        self.save()?;
 
-        if let Some(theirs) = theirs {
-            let aside = set_terraform_file_aside(self.context)?;
-            self.context.warn(&format!(
-                "Terraform was initialised for {theirs}, and now needs an init of its own; its \
-                 settings are in {aside}"
-            ));
-        }
-        Ok(())
+        let dialect = Folder::of(self.context).dialect();
+        let backend = saved_backend(self.root, self.after.completion().as_ref(), dialect)?;
+        let bare = saved_backend(self.root, None, dialect)?;
+        let flags = backend.as_ref().zip(bare).map(|(all, it)| all.beyond(&it));
+        self.after.save(self.context, backend.zip(flags))
     }
 
     /// Keeps settings that leave the backend incomplete, unless a place would be forgotten unasked.
     fn finish_without_place(mut self, change: BackendChange, error: Error) -> Result<(), Error> {
         let is_allowed = match change {
-            BackendChange::Refuse | BackendChange::Ignore => self.before.own.place.is_none(),
+            BackendChange::Refuse | BackendChange::Ignore => {
+                self.before.own.place.is_none() && self.before.terraform.is_none()
+            }
             BackendChange::Reconfigure => true,
             BackendChange::MigrateState => false,
         };
@@ -392,15 +384,7 @@ impl Switch<'_> {
 
         self.after.own.place = None;
         self.after.own.state = None;
-        self.save()
-    }
-
-    fn save(&self) -> Result<(), Error> {
-        self.after.save(self.context)?;
-        if self.after.is_earlier {
-            remove_earlier_file(self.context)?;
-        }
-        Ok(())
+        self.after.save(self.context, None)
     }
 
     fn place(&self, files: &InitRecord) -> Result<Place, Error> {
@@ -424,11 +408,26 @@ impl Switch<'_> {
     }
 }
 
+/// Returns true if the store says that the bucket of a place does not exist. `PRAVO_OFFLINE` leaves
+/// only a store with an endpoint of its own to be asked.
+fn is_bucket_missing(context: &Context, place: &Place) -> bool {
+    let may_ask =
+        place.endpoint().is_some() || context.platform.variable("PRAVO_OFFLINE").is_none();
+    let beside = place
+        .tfstate
+        .as_ref()
+        .map(|it| it.state_beside(context.host()));
+    match beside {
+        Some(StateLocation::Bucket(location)) if may_ask => context.storage.is_missing(&location),
+        _ => false,
+    }
+}
+
 fn saved_settings(
     context: &Context,
     root: &Configuration,
     flags: &[Assignment],
-) -> Result<SavedSettings, Error> {
+) -> Result<SavedBackend, Error> {
     let kind = match root.backend().map_err(Error::Specification)? {
         Some(block) => block.kind,
         None if flags.is_empty() => "local".to_owned(),
@@ -441,8 +440,9 @@ fn saved_settings(
 
     let settings = Data::Map(settings);
     let config = json::to_plain(&settings).map_err(|error| format!("-backend-config: {error}"))?;
-    Ok(SavedSettings {
+    Ok(SavedBackend {
         kind,
         config: config.as_object().cloned().unwrap_or_default(),
+        hash: None,
     })
 }

@@ -120,7 +120,7 @@ impl Workspaces {
         }
 
         require(&self.project, name)?;
-        context.write_input(&selection_file(context), name.as_bytes(), 0o644)
+        context.write_input(&selection_file(context), name.as_bytes(), 0o666)
     }
 
     /// Deletes a workspace that manages nothing: Terraform's state file, and pravo's state with its

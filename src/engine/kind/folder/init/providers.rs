@@ -161,7 +161,7 @@ fn store_schema(
     if let Some(bytes) = shared.as_ref().and_then(|path| fs::read(path).ok())
         && read_schema_of(&bytes[..], &BTreeSet::new()).is_ok()
     {
-        write(&own, &bytes, 0o644)?;
+        write(&own, &bytes, 0o666)?;
         plugins.types = Some(BTreeSet::new());
         return Ok(plugins.one(source)?);
     }
@@ -169,10 +169,10 @@ fn store_schema(
     let found = plugins.ask_schema(source)?;
     let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
     let bytes = stored_schema(source, version, &found.installed.schema)?;
-    write(&own, &bytes, 0o644)?;
+    write(&own, &bytes, 0o666)?;
     if let Some(path) = shared {
         // A cache that can't be written only costs time.
-        write(&path, &bytes, 0o644).ok();
+        write(&path, &bytes, 0o666).ok();
     }
     Ok(found)
 }
