@@ -4,7 +4,7 @@ use crate::options::Options;
 use crate::run::RunError;
 use crate::trunk::is_ranked;
 use crate::writes::WritePolicy;
-use pravo_model::{Holder, Lock, NewestJobMark, Outputs, Spelling};
+use pravo_model::{Holder, Lock, NewestJobMark, Outputs, Spelling, TransactionId};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 
@@ -25,6 +25,8 @@ pub struct LocksAndOutputs {
     /// Most locks of running applies are left out: those are in `running`.
     pub(crate) locks: Vec<Versioned<Lock>>,
     pub(crate) running: Vec<RunningApply>,
+    /// A text that sorts before the ID of each apply that is running, or that begins later.
+    pub(crate) log_start: Option<String>,
     pub(crate) outputs: Option<Outputs>,
     pub(crate) newest: NewestJobMark,
     /// True if they were read as [`StateParts::InOrder`] says.
@@ -67,9 +69,14 @@ impl LocksAndOutputs {
     }
 
     async fn read_locks(locker: &Locker) -> Result<Self, Error> {
+        let now = TransactionId::bound(locker.now(), Duration::ZERO);
         let listing = locker.lock_listing().await?;
+        let running = locker.running_applies(&listing).await;
+
+        let ids = running.iter().map(|it| it.txn.bound_before());
         Ok(Self {
-            running: locker.running_applies(&listing).await,
+            log_start: Some(ids.fold(now, String::min)),
+            running,
             locks: listing.read.into_whole()?,
             ..Self::default()
         })

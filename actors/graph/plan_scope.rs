@@ -4,7 +4,7 @@
 //! so that they mean the same.
 
 use super::ResourceGraph;
-use pravo_model::{Address, Mode, Record};
+use pravo_model::{Address, Record};
 use pravo_plan::{Action, Change, Plan};
 use std::collections::BTreeSet;
 
@@ -115,8 +115,7 @@ impl PlanScope {
 
 /// Returns true if the revision that a plan expects of a record also stands for its object.
 pub(crate) fn is_covered_by_revision(graph: &ResourceGraph, plan: &Plan, record: &Record) -> bool {
-    let may_keep_revision = graph.conventions.carries_writes && record.mode == Mode::Managed;
-    !may_keep_revision
+    !graph.conventions.carries_writes
         && (plan.expects.contains_key(&record.addr) || plan.reads.contains_key(&record.addr))
 }
 

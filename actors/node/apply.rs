@@ -26,10 +26,12 @@ pub(crate) use work::{ApplyTarget, ApplyWork, ChangePart};
 
 use crate::cancellation::Cancellation;
 use crate::graph::GraphNode;
+use crate::lock::Lock;
 use crate::lock::{Confirm, NoteCreate};
 use crate::node::context::NodeContext;
 use crate::provider::ApplyGuard;
 use crate::run::{ErrorKind, RunError};
+use actix::Addr;
 use actix::MailboxError;
 use pravo_model::{Address, Data, Diagnostic, Record, Time};
 use pravo_plan::order::Outage;
@@ -220,7 +222,7 @@ impl Run<'_> {
     /// Confirms that the lock is still held and the run has not been stopped. This is the last
     /// check before an object is changed.
     async fn confirm_lock(&self) -> Result<(), StepFailure> {
-        self.still_held(self.work.lock.send(Confirm).await)?;
+        self.still_held(self.lock()?.send(Confirm).await)?;
         if self.cancellation().stops_step(self.outage) {
             return Err(StepFailure::NotStarted);
         }
@@ -240,7 +242,14 @@ impl Run<'_> {
         if self.work.target.change.action == Action::Update {
             return Ok(());
         }
-        self.still_held(self.work.lock.send(NoteCreate).await)
+        self.still_held(self.lock()?.send(NoteCreate).await)
+    }
+
+    fn lock(&self) -> Result<&Addr<Lock>, StepFailure> {
+        let missing =
+            || RunError::failed(format!("{}: it has no lock; this is a bug", self.name()));
+        let lock = self.work.lock.as_ref();
+        lock.ok_or_else(|| StepFailure::Fatal(missing()))
     }
 
     /// Stops the whole apply unless the lock's actor has answered that the lock is held.

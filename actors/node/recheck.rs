@@ -20,12 +20,7 @@ pub(crate) async fn plan_again(
     anew: bool,
 ) -> Result<Option<ProviderPlan>, RunError> {
     let node = &context.graph.nodes[index];
-    context
-        .ephemerals
-        .provide(EphemeralReader::Node(index))
-        .await?;
-    let question = EvaluateConfig(node.decl.address.clone());
-    let config = context.evaluator.ask(question).await??;
+    let config = config_of(context, index).await?;
 
     with_client(context, node, async |client| {
         let prior = client.stored(record).await?;
@@ -36,15 +31,41 @@ pub(crate) async fn plan_again(
     .await
 }
 
+/// Like [`plan_again`], for an object that was just read.
+pub(crate) async fn plan_from(
+    context: &NodeContext,
+    index: usize,
+    prior: &Object,
+) -> Result<Option<ProviderPlan>, RunError> {
+    let node = &context.graph.nodes[index];
+    let config = config_of(context, index).await?;
+
+    with_client(context, node, async |client| {
+        client
+            .propose(prior, false, node.wants(&config, false))
+            .await
+    })
+    .await
+}
+
+async fn config_of(context: &NodeContext, index: usize) -> Result<Data, RunError> {
+    context
+        .ephemerals
+        .provide(EphemeralReader::Node(index))
+        .await?;
+    let question = EvaluateConfig(context.graph.nodes[index].decl.address.clone());
+    Ok(context.evaluator.ask(question).await??)
+}
+
 /// Reads the object of a node. Returns `None` as [`plan_again`] does.
 pub(crate) async fn read_again(
     context: &NodeContext,
     index: usize,
     prior: &Object,
-) -> Result<Option<Data>, RunError> {
+) -> Result<Option<Object>, RunError> {
     with_client(context, &context.graph.nodes[index], async |client| {
         let (found, _) = client.refresh(prior).await?;
-        Ok(found.data)
+        Ok(found)
     })
     .await
 }

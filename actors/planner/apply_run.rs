@@ -21,13 +21,13 @@ mod mark_for_refresh;
 mod node_task;
 mod order;
 mod outputs;
-mod parents;
 mod policies;
 mod restore;
 mod review;
 mod side_effects;
 mod steps;
 mod turn;
+mod updates;
 mod values;
 
 pub use turn::PreviewedTurn;
@@ -211,7 +211,7 @@ async fn apply_part(
         txn,
         transaction,
         locks: HashMap::new(),
-        locks_without_records: BTreeSet::new(),
+        locks_without_records: BTreeMap::new(),
         finished: 0,
         checker: options.checker,
         last_check: options.last_check,
@@ -255,8 +255,9 @@ struct ApplyRun<'a> {
     txn: TransactionId,
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
-    /// Those of the locks that stand for a family, or for the outputs.
-    locks_without_records: BTreeSet<Address>,
+    /// Those of the locks that stand for a family or for the outputs, each with the tasks that may
+    /// still need it.
+    locks_without_records: BTreeMap<Address, BTreeSet<usize>>,
     intent: Arc<ApplyIntent>,
     /// The changes that it makes only because of `-replace`.
     forced_changes: Option<ForcedChanges>,
@@ -339,7 +340,8 @@ impl ApplyRun<'_> {
             scope: self.scope(),
             outputs: outputs.cloned().collect(),
         });
-        let (begun, checked) = tokio::join!(begin, self.check_plan());
+        let overtaken = self.find_later_apply();
+        let (begun, is_overtaken, checked) = tokio::join!(begin, overtaken, self.check_plan());
         begun.map_err(|_| actor_ended("the transaction"))??;
         self.context.progress.emit(Event::TransactionBegun {
             txn: self.txn.clone(),
@@ -353,11 +355,11 @@ impl ApplyRun<'_> {
             if self.is_saved {
                 self.restore_and_check_values(&planned).await?;
             }
-            self.context.evaluator.ask(BeginApply).await?;
-
             self.give_records_to_jobs(&planned);
+            self.read_updates_again(is_overtaken, &stored).await?;
+
+            self.context.evaluator.ask(BeginApply).await?;
             let order = self.order(&planned)?;
-            self.read_parents_again().await?;
 
             // Nothing can refuse the plan any more, so its writes begin here.
             if !self.plan.carried.is_empty() {

@@ -206,7 +206,7 @@ impl PlannedWork {
             equal_tfstate: None,
             planned_states: self.planned_states,
             needs: needs.unwrap_or_default(),
-            unused_answers: Vec::new(),
+            own_answers: Vec::new(),
             applied_changes: Vec::new(),
             stopped: stopped.collect(),
             seen,

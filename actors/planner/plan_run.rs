@@ -111,6 +111,8 @@ struct PlanRun<'a> {
     messages: u64,
     /// The applies that held locks when the state was read.
     running: Vec<RunningApply>,
+    /// The place in the log from which on applies may change what this plan reads.
+    log_start: Option<String>,
     /// The mark of the newest job at that time.
     newest: NewestJobMark,
     /// True if the mark was read before the locks, and those before the records.
@@ -181,6 +183,7 @@ impl<'a> PlanRun<'a> {
             self.confirm_no_changes().await?;
         }
         self.mark_unused_answers(&mut work.changes).await?;
+        self.mark_carried_answers(&mut work.changes);
         self.add_links(&mut work.changes).await?;
 
         let running = self.running_beside(&work, is_whole);
@@ -298,6 +301,7 @@ impl<'a> PlanRun<'a> {
             losses: HashMap::new(),
             messages: 0,
             running: rest.running,
+            log_start: rest.log_start,
             newest: rest.newest,
             is_read_in_order: rest.is_in_order,
             results: PlanResults::new(

@@ -128,7 +128,7 @@ fn name_of(thing: &Data) -> String {
 /// A data source that answers with the endpoint of its provider.
 pub(crate) const REGION: &str = "aws_region";
 
-/// A data source whose answer follows from its key, and that refuses the key `wrong`.
+/// A data source whose answer follows from its key up to any `@`, and that refuses the key `wrong`.
 pub(crate) const DOCUMENT: &str = "aws_iam_policy_document";
 
 /// Returns the schema of the plugin.
@@ -582,7 +582,7 @@ impl Plugin for CloudPlugin {
                         "no such action",
                     )]));
                 }
-                DOCUMENT => format!("<{key}>"),
+                DOCUMENT => format!("<{}>", key.split('@').next().unwrap_or_default()),
                 _ => format!("{key}{}", self.cloud.lock().suffix),
             };
             let state = with(config, &[("value", value.into())]);

@@ -63,6 +63,8 @@ pub(crate) struct Sketch {
     /// A root whose text gives the second opinion.
     pub(crate) text: Option<PathBuf>,
     pub(crate) outputs: BTreeMap<String, Vec<Piece>>,
+    /// Texts that must not contain `bad`, as the conditions of a Terraform folder say.
+    pub(crate) conditions: Vec<Vec<Piece>>,
     pub(crate) refresh: Age,
     /// The world in which it runs sets these.
     pub(crate) conventions: Conventions,
@@ -189,6 +191,7 @@ impl Sketch {
             decided: BTreeSet::new(),
             text: None,
             outputs: BTreeMap::new(),
+            conditions: Vec::new(),
             refresh: Age::parse("1h").unwrap(),
             conventions: Conventions::CUE,
             family: Vec::new(),
@@ -424,6 +427,14 @@ impl Language for Sketch {
         Ok(())
     }
 
+    fn check(&mut self) -> Result<Vec<pravo_model::Diagnostic>, SpecErrors> {
+        let mut values = self.conditions.iter().map(|it| self.value(it));
+        if values.any(|it| it.as_str().is_some_and(|text| text.contains("bad"))) {
+            return Err(SpecErrors::one("a condition is false"));
+        }
+        Ok(Vec::new())
+    }
+
     fn forget_values(&mut self) {
         self.filled.clear();
     }
@@ -468,6 +479,8 @@ impl Sketch {
             .iter()
             .map(|it| self.dependencies(&it.address))
             .collect();
+        let checked = nodes_of(self.conditions.iter().flatten());
+        declared.checked = (!checked.is_empty()).then(|| Vec::from_iter(checked));
         declared.nodes = nodes;
         declared.providers = providers;
         declared.outputs = self.outputs();

@@ -2,7 +2,8 @@
 //! refresh and check for drift, and the cloud changes by itself.
 //!
 //! A saved plan is refused before its first change, or it does what a new plan of the same records
-//! would do. And one whose values are untouched is not refused.
+//! would do, and never writes back a colleague's parts. One whose values are untouched is not
+//! refused, whoever has applied meanwhile.
 
 mod judge;
 pub(super) mod text;
@@ -14,12 +15,12 @@ use crate::testing::World;
 use crate::testing::dice::Dice;
 use crate::testing::estate::address;
 use crate::{Applied, ErrorKind, Options};
-use judge::{after_new_plan, outcome_of, used_values};
+use judge::{after_new_plan, is_of_condition, outcome_of, parts, updates_are_as_read, used_values};
 use pravo_model::{Address, Data, json};
 use pravo_plan::saved::{PlanInputs, PlanPart, SavedPlanData, Selection, SelectionError};
 use pravo_plan::{Plan, Refresh};
-use std::collections::BTreeMap;
-use text::{ADDRESSES, Text};
+use std::collections::{BTreeMap, BTreeSet};
+use text::{ADDRESSES, PARENT, Text};
 
 const PEOPLE: usize = 3;
 
@@ -29,9 +30,11 @@ const STEPS: usize = 20;
 struct Review {
     text: Text,
     saved: SavedPlanData,
-    /// The values that it may depend on, as they were after its last use. `None` once somebody else
-    /// has applied a change.
+    /// The values that it may depend on, as they were after its last use. `None` if they were
+    /// touched before that.
     values: Option<BTreeMap<Address, String>>,
+    /// The names of the objects that colleagues have written since it was saved.
+    written: BTreeSet<String>,
 }
 
 /// How often the histories have come to what the properties are about.
@@ -40,6 +43,10 @@ struct Counts {
     refused: usize,
     /// The parts that were applied although somebody had recorded other values.
     applied_after_refresh: usize,
+    /// Those that were applied although a colleague had updated a resource that they read.
+    applied_after_update: usize,
+    /// The updates of the parent that have kept a colleague's parts.
+    kept_parts: usize,
 }
 
 struct Team<'a> {
@@ -81,6 +88,12 @@ impl<'a> Team<'a> {
     fn take_step(&mut self) {
         self.serial += 1;
         self.world.clock.advance(60);
+
+        // In CUE, each new answer that is used would make all plans stale.
+        if self.world.conventions.carries_writes {
+            self.world.cloud.lock().suffix = format!("@session{}", self.serial);
+        }
+
         let who = self.dice.below(PEOPLE);
         match self.dice.below(10) {
             0..=2 => self.change_cloud(),
@@ -99,7 +112,8 @@ impl<'a> Team<'a> {
             .dice
             .below(ADDRESSES.len())
             .min(self.dice.below(ADDRESSES.len()))];
-        let value = format!("{}{}", ["yes", "no"][self.dice.below(2)], self.serial);
+        let word = ["yes", "no", "yes", "no", "bad"][self.dice.below(5)];
+        let value = format!("{word}{}", self.serial);
         let attribute = ["input", "force", "gone"]
             .get(self.dice.below(12))
             .unwrap_or(&"echo");
@@ -147,15 +161,23 @@ impl<'a> Team<'a> {
             "apply -target {target}: {:?}",
             super::actions(&plan)
         ));
-        self.note_apply(&plan);
-        assert_eq!(running.session.apply(plan).unwrap().error, None);
+        self.world.cloud.calls();
+        let error = running.session.apply(plan).unwrap().error;
+        assert!(error.as_ref().is_none_or(is_of_condition), "{error:?}");
+        self.note_apply(&deeds(&self.world));
     }
 
-    fn note_apply(&mut self, plan: &Plan) {
-        if !plan.changes.iter().all(pravo_plan::Change::is_mere_refresh) {
-            for review in self.reviews.iter_mut().flatten() {
-                review.values = None;
-            }
+    /// Tells the waiting reviews of an apply. Each one that changes an object also sets a part.
+    fn note_apply(&mut self, deeds: &[String]) {
+        for review in self.reviews.iter_mut().flatten() {
+            review.written.extend(names_in(deeds).map(str::to_owned));
+        }
+
+        let things = &mut self.world.cloud.lock().things;
+        if let Some(Data::Map(parent)) = things.get_mut(&format!("id-{PARENT}"))
+            && !deeds.is_empty()
+        {
+            parent.insert("secret".to_owned(), format!("parts{}", self.serial).into());
         }
     }
 
@@ -185,6 +207,7 @@ impl<'a> Team<'a> {
         self.reviews[who] = Some(Review {
             values: Some(used_values(&self.world, &text, &plan)),
             saved: through_a_file(&SavedPlanData::new(plan, PlanInputs::default())),
+            written: BTreeSet::new(),
             text,
         });
     }
@@ -211,8 +234,11 @@ impl<'a> Team<'a> {
         self.lines
             .push(format!("{who} applies {:?}", super::actions(&plan)));
 
-        let (judge, error_of_judge) = after_new_plan(&self.world, &review.text, &rest);
+        let judge = after_new_plan(&self.world, &review.text, &rest, &review.written);
         let is_untouched = review.values == Some(used_values(&self.world, &review.text, &rest));
+        let must_apply = is_untouched && updates_are_as_read(&self.world, &rest);
+        let has_updated_read = self.has_updated_read(&plan);
+        let parts_before = parts(&self.world);
         let has_other_values = self.has_other_values(&rest);
         let outputs = self.world.outputs();
 
@@ -224,26 +250,28 @@ impl<'a> Team<'a> {
             Err(error) => {
                 self.lines.push(format!("  {error}"));
                 assert_eq!((error.error_kind, deeds), (ErrorKind::Stale, Vec::new()));
-                assert!(
-                    !is_untouched,
-                    "a plan whose values are untouched is refused"
-                );
+                assert!(!must_apply, "a plan whose values are untouched is refused");
                 self.counts.refused += 1;
                 return;
             }
         };
 
-        self.note_apply(&plan);
+        if !review.written.is_empty() && deeds.contains(&format!("update {PARENT}")) {
+            assert_eq!(parts(&self.world), parts_before, "it writes back old parts");
+            self.counts.kept_parts += 1;
+        }
+        self.note_apply(&deeds);
 
         // A change by hand that no record shows yet stops any plan.
         if applied.error.is_some() {
-            assert_eq!(applied.error, error_of_judge, "it stops after {deeds:?}");
+            let is_known = judge.error.as_ref().is_some_and(is_of_condition);
+            assert!(!is_known, "it finds a false condition only after {deeds:?}");
+            assert_eq!(applied.error, judge.error, "it stops after {deeds:?}");
             return;
         }
-        if error_of_judge.is_none() {
-            let names = deeds.iter().filter_map(|it| Some(it.split_once(' ')?.1));
-            for name in names.filter(|it| !is_left_for_later(it, &later)) {
-                let expected = outcome_of(&judge, name);
+        if judge.error.is_none() {
+            for name in names_in(&deeds).filter(|it| !is_left_for_later(it, &later)) {
+                let expected = outcome_of(&judge.world, name);
                 assert_eq!(
                     outcome_of(&self.world, name),
                     expected,
@@ -253,6 +281,7 @@ impl<'a> Team<'a> {
         }
         assert_outputs_as_shown(&plan, &outputs, &applied);
         self.counts.applied_after_refresh += usize::from(has_other_values && !deeds.is_empty());
+        self.counts.applied_after_update += usize::from(has_updated_read && !deeds.is_empty());
 
         if is_last {
             self.main = review.text;
@@ -263,6 +292,15 @@ impl<'a> Team<'a> {
             review.values = is_untouched.then_some(values);
             self.reviews[who] = Some(review);
         }
+    }
+
+    /// Returns true if a resource that a plan reads has another revision now.
+    fn has_updated_read(&self, plan: &Plan) -> bool {
+        let records = self.world.records();
+        plan.reads.iter().any(|(address, expected)| {
+            let record = records.get(address);
+            record.is_some_and(|it| it.applied_at.is_some() && !it.fits(expected))
+        })
     }
 
     /// Returns true if a record that a plan changes or reads was refreshed after it.
@@ -282,6 +320,10 @@ impl Drop for Team<'_> {
             eprintln!("{}", self.lines.join("\n"));
         }
     }
+}
+
+fn names_in(deeds: &[String]) -> impl Iterator<Item = &str> {
+    deeds.iter().filter_map(|it| Some(it.split_once(' ')?.1))
 }
 
 /// Returns true if a later part has a change at one of the two addresses of an object's name. The
@@ -319,7 +361,10 @@ fn a_saved_plan_is_refused_in_time_or_does_what_a_new_one_would_and_no_refusal_i
 
     let least = seeds as usize / 10;
     assert!(
-        counts.refused > least && counts.applied_after_refresh > least,
+        counts.refused > least
+            && counts.applied_after_refresh > least
+            && counts.applied_after_update > 0
+            && counts.kept_parts > 0,
         "{counts:?}"
     );
 }

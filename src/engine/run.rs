@@ -192,7 +192,7 @@ impl Run {
             context,
             mut specification,
             opened,
-            options,
+            mut options,
             loaded,
             spelling,
             has_unfinished_moves,
@@ -210,6 +210,7 @@ impl Run {
         let policy = findings.write_policy;
         let locker = locker_for(context, &specification, &opened, &options, policy)?;
         let conventions = specification.declarations().conventions;
+        options.records_refresh = access::records_refresh(&options, opened.is_temporary);
         let is_unprepared = writes_later(options.purpose, conventions);
         let inputs = if context.storage.has_scratch_states {
             PlanInputs::default()

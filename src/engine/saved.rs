@@ -151,13 +151,14 @@ fn apply_selection(
     let state = run.locker.state().clone();
     drop(run);
 
+    let remaining = mark_progress(context, source, &state, saved, &outcome);
     applied.saved = Some(SavedProgress {
         plan: name,
         command: source.command(),
         remaining_before: saved.remaining(),
         selected,
         done: outcome.done.keys().cloned().collect(),
-        remaining: mark_progress(context, source, &state, saved, &outcome),
+        remaining,
     });
     request.publish(context, applied.finish(outcome))
 }
@@ -167,8 +168,13 @@ trait Source {
     /// Returns the name of the plan.
     fn name(&self) -> String;
 
-    /// Returns the command that applies it.
+    /// Returns the command that applies what is left of it.
     fn command(&self) -> String;
+
+    /// Returns false if it is known that nothing of the rest can be applied.
+    fn is_open(&self) -> bool {
+        true
+    }
 
     /// Returns the changes and reads that must not be stale when a part is applied.
     fn current(&self, context: &Context, saved: &SavedPlanData, part: &PlanPart) -> Plan;
@@ -386,7 +392,8 @@ fn mark_progress(
     }
 
     match source.mark(context, state, saved, outcome) {
-        Ok(remaining) => (remaining == 0 || !outcome.outdates_plan).then_some(remaining),
+        Ok(0) => Some(0),
+        Ok(remaining) => (source.is_open() && !outcome.outdates_plan).then_some(remaining),
         Err(error) => {
             context.warn_of_errors(
                 "the state has what was applied, but the plan does not; any rest needs a new plan",

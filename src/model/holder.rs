@@ -30,6 +30,13 @@ impl TransactionId {
         format!("{:08x}-{:04x}", milliseconds >> 16, milliseconds & 0xffff)
     }
 
+    /// Returns a text that sorts just before this ID.
+    pub fn bound_before(&self) -> String {
+        let mut text = self.0.to_string();
+        text.pop();
+        text
+    }
+
     /// Returns the placeholder for a run whose id is lost.
     pub fn unknown() -> Self {
         Self("unknown".into())

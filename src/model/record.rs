@@ -2,6 +2,7 @@
 
 mod attributes;
 mod carried;
+mod expectations;
 mod moves;
 mod packed;
 mod provider;
@@ -9,6 +10,9 @@ mod sparse_box;
 
 pub use attributes::{Attributes, PrivateData};
 pub use carried::{CarriedRefresh, CarriedWrites};
+pub use expectations::{
+    Expectations, ExpectedDestroy, ExpectedDetails, StaleRecord, new_user_text,
+};
 pub use moves::{MoveBatch, MoveHistory, PendingMove};
 pub use packed::PackedRecords;
 pub use provider::{ProviderConfig, SecretOrigins};

@@ -165,6 +165,10 @@ pub struct ChangeExtras {
     /// True if the plan does not show such an answer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
+    /// True for a data source of a folder that the plan has read, and that has a record. Other jobs
+    /// may have other answers, so the apply uses this one, and records it without a lasting lock.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_carried_answer: bool,
     /// The commands that its provisioners run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<PlannedCommand>,
@@ -196,6 +200,7 @@ impl SharedDefault for ChangeExtras {
         created: None,
         unused: false,
         hidden: false,
+        is_carried_answer: false,
         commands: Vec::new(),
         links: Vec::new(),
         is_also_edited: false,

@@ -230,6 +230,9 @@ pub struct EvaluationDigests {
     pub outputs: BTreeMap<String, String>,
     /// The addresses in each loop around those nodes, by the path of the loop.
     pub instances: BTreeMap<String, String>,
+    /// The identity of each record that the plan reads, and that another apply may update.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub identities: BTreeMap<Address, String>,
 }
 
 /// The whole plan.
@@ -301,10 +304,10 @@ pub struct Plan {
     /// For each node that is changed or read, the nodes that must be applied in the same part or
     /// earlier. Only a plan that may be applied in parts has them.
     pub needs: BTreeMap<Address, Vec<Address>>,
-    /// In a part of a saved plan, the unused answers of the whole plan. No record holds them, and
-    /// each part may need one as the credentials of a provider.
+    /// In a part of a saved plan, the unused and the carried answers of the whole plan. No record
+    /// need hold them, and each part may use one, for example as the credentials of a provider.
     #[serde(skip)]
-    pub unused_answers: Vec<Change>,
+    pub own_answers: Vec<Change>,
     /// In such a part, the changes that earlier parts have applied.
     #[serde(skip)]
     pub applied_changes: Vec<Change>,

@@ -287,7 +287,7 @@ impl TargetRoot<'_> {
                 reasons.push("the state has another lineage".to_owned())
             }
             Some(_) => {
-                let moved = crate::stale::stale(plan, record);
+                let moved = plan.conflicts(&plan.expectations(), record);
                 reasons.extend(moved.iter().map(|it| it.text(self.spelling)));
             }
         }

@@ -1,108 +1,109 @@
-//! Checks if a plan is stale by comparing the revisions of records.
+//! Says what a plan expects of the records. [`Expectations`] compares them.
 
 use crate::{Action, Change, Plan};
-use pravo_model::record::{Revision, RevisionMatch};
-use pravo_model::{Address, Mode, Record, Spelling};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use pravo_model::record::{Expectations, ExpectedDestroy, ExpectedDetails, Revision, StaleRecord};
+use pravo_model::{Address, Record};
+use std::collections::{BTreeMap, HashMap};
 
-/// A record that is not as the plan expects.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StaleRecord {
-    /// The node.
-    pub address: Address,
-    /// The current revision.
-    pub found: Revision,
-    /// The revision that the plan was made against.
-    pub expected: Revision,
-    /// True if the plan only reads the record.
-    pub read_only: bool,
-}
+impl Plan {
+    /// Returns what the plan expects of the records.
+    pub fn expectations(&self) -> Expectations {
+        self.expectations_of(self.changes.iter(), &[])
+    }
 
-impl StaleRecord {
-    /// Returns the reason why the plan is stale, in the spelling of a root.
-    pub fn text(&self, spelling: &Spelling) -> String {
-        let address = spelling.of(&self.address);
-        let mut text = if self.found.compare_to(&self.expected) == RevisionMatch::Recreated {
-            format!("{address} was removed and created again since the plan was made")
-        } else if self.found.count == self.expected.count {
-            format!("another plan has moved a different record to {address}")
-        } else {
-            format!(
-                "{address} changed in state (revision {}, plan expected {})",
-                self.found.count, self.expected.count
-            )
+    /// Like [`Plan::expectations`], for a plan whose changes have been taken out of it. `later` are
+    /// the changes of a later part.
+    pub fn expectations_of<'a>(
+        &self,
+        changes: impl Iterator<Item = &'a Change>,
+        later: &[Address],
+    ) -> Expectations {
+        let mut expected = Expectations {
+            changes: self.expects.clone(),
+            reads: self.reads.clone(),
+            details: self.carried_details(),
         };
-        if self.read_only {
-            text.push_str("; the plan reads it");
+
+        let details = &mut expected.details;
+        for change in changes {
+            let address = &change.address;
+
+            // If a change depends on a mere refresh, that record is among the reads too.
+            if change.is_mere_refresh() {
+                expected.changes.remove(address);
+            }
+            if let Some(home) = change.moved_from() {
+                details.homes.insert(address.clone(), home.clone());
+            }
+            if change.destroys_object() {
+                details.destroys.insert(address.clone(), destroy_of(change));
+            }
         }
-        text
+
+        if details.destroys.values().any(|it| it.is_replaced) {
+            let lists = [later, &self.postponed.held, &self.postponed.left_out];
+            details.unplanned = lists.into_iter().flatten().cloned().collect();
+        }
+        expected
+    }
+
+    fn carried_details(&self) -> ExpectedDetails {
+        let is_named = |it: &Address| self.expects.contains_key(it) || self.reads.contains_key(it);
+        let refreshes = self.carried.refreshes.iter().filter(|it| is_named(it.0));
+        let imports = self.carried.imports.iter();
+        let identities = self.evaluation.as_ref().map(|it| it.identities.clone());
+
+        ExpectedDetails {
+            moves: self.carried.moves.clone(),
+            imports: imports
+                .map(|(address, it)| (address.clone(), Some(it.import_digest())))
+                .collect(),
+            refreshed: refreshes
+                .map(|(address, it)| (address.clone(), it.record.digest_without_refresh()))
+                .collect(),
+            identities: identities.unwrap_or_default(),
+            ..ExpectedDetails::default()
+        }
+    }
+
+    /// Returns the records that make the plan stale, in the order of the specification, then
+    /// removed ones by address.
+    pub fn conflicts<'a>(
+        &self,
+        expected: &Expectations,
+        current: impl Fn(&Address) -> Option<&'a Record>,
+    ) -> Vec<StaleRecord> {
+        let indexes: HashMap<&Address, usize> = self.order.iter().zip(0..).collect();
+        let index = |it: &StaleRecord| indexes.get(&it.address).copied().unwrap_or(usize::MAX);
+
+        let mut found = expected.conflicts(current);
+        found.sort_by(|a, b| (index(a), &a.address).cmp(&(index(b), &b.address)));
+        found
     }
 }
 
-/// Returns the revision of each record that a plan changes or reads.
+fn destroy_of(change: &Change) -> ExpectedDestroy {
+    let users = change.dependents.iter();
+    ExpectedDestroy {
+        is_replaced: change.action == Action::Replace,
+        users: users
+            .chain(&change.extras.indirect_users)
+            .cloned()
+            .collect(),
+    }
+}
+
+/// Returns the revision of each record that a plan changes, reads or merely refreshes.
 pub fn expected(plan: &Plan) -> BTreeMap<&Address, &Revision> {
     plan.expects.iter().chain(&plan.reads).collect()
 }
 
-/// Returns the records that have changed since the plan was made, in the order of the
-/// specification, then removed ones by address. `current` looks up a record in the state, as
-/// it is after the writes that the plan carries.
+/// Returns the records that anybody has changed since the plan was made, whatever their values.
 pub fn stale<'a>(
     plan: &Plan,
     current: impl Fn(&Address) -> Option<&'a Record>,
 ) -> Vec<StaleRecord> {
-    stale_with(plan, plan.changes.iter(), current)
-}
-
-/// Like [`stale`], for a plan whose changes have been taken out of it.
-pub fn stale_with<'a, 'c>(
-    plan: &Plan,
-    changes: impl Iterator<Item = &'c Change>,
-    current: impl Fn(&Address) -> Option<&'a Record>,
-) -> Vec<StaleRecord> {
-    let mut found = Vec::new();
-    let (mut homes, mut refreshed) = (HashMap::new(), HashSet::new());
-    for change in changes {
-        homes.extend(change.moved_from().map(|home| (&change.address, home)));
-        refreshed.extend(change.is_mere_refresh().then_some(&change.address));
-    }
-
-    let check = |address: &Address, expected: &Revision, read_only: bool| {
-        let record = current(address);
-        let fits = match record {
-            Some(record) if plan.carried.is_import(record) => true,
-            Some(record) if is_in_the_way(record, plan) => false,
-            Some(record) => {
-                is_expected(record, expected, homes.get(address).copied())
-                    || plan.carried.is_refreshed_again(record)
-            }
-            None => expected.count == 0,
-        };
-        (!fits).then(|| StaleRecord {
-            address: address.clone(),
-            found: record.map_or_else(Revision::none, Record::at),
-            expected: expected.clone(),
-            read_only,
-        })
-    };
-    // If a change depends on a mere refresh, that record is among the reads too.
-    let changed = plan
-        .expects
-        .iter()
-        .filter(|(it, _)| !refreshed.contains(it));
-    found.extend(changed.filter_map(|(a, e)| check(a, e, false)));
-    found.extend(plan.reads.iter().filter_map(|(a, e)| check(a, e, true)));
-    let indexes: HashMap<&Address, usize> = plan
-        .order
-        .iter()
-        .enumerate()
-        .map(|(at, a)| (a, at))
-        .collect();
-    found.sort_by(|a, b| {
-        let index = |s: &StaleRecord| indexes.get(&s.address).copied().unwrap_or(usize::MAX);
-        (index(a), &a.address).cmp(&(index(b), &b.address))
-    });
-    found
+    plan.conflicts(&plan.expectations().by_revisions(), current)
 }
 
 /// Returns the records that [`stale`] lets pass although a refresh has raised their revisions, and
@@ -120,66 +121,6 @@ pub fn refreshed_otherwise<'a>(
             differs.then_some(record)
         });
     differing.collect()
-}
-
-/// Returns true if a record is the one that a plan was made from. `home` is the address that the
-/// plan moves it from: another plan may have moved a record with an equal revision into its place.
-fn is_expected(record: &Record, expected: &Revision, home: Option<&Address>) -> bool {
-    let has_same_home = match (record.extras.moved_from.first(), home) {
-        (Some(found), Some(home)) => found == home,
-        (Some(_), None) => record.revision == expected.count,
-        (None, _) => true,
-    };
-    has_same_home && record.fits(expected)
-}
-
-/// Returns true if the plan moves a resource to the address of this record, which is another one.
-/// Resources that one apply has created have equal revisions, so those can't tell.
-fn is_in_the_way(record: &Record, plan: &Plan) -> bool {
-    plan.carried.moves.get(&record.addr).is_some_and(|from| {
-        let has_come = record
-            .extras
-            .moved_from
-            .last()
-            .or(record.moved_by_apply_from());
-        record.mode == Mode::Managed && has_come != Some(from)
-    })
-}
-
-/// Finds records that have come to depend on an object that these changes of a plan destroy.
-/// Returns one for each such object, by its address. `later` are the changes of a later part.
-pub fn new_dependents<'a>(
-    plan: &Plan,
-    changes: impl Iterator<Item = &'a Change>,
-    later: &[Address],
-    records: impl Iterator<Item = &'a Record>,
-) -> BTreeMap<&'a Address, &'a Address> {
-    let ending: HashMap<&Address, &Change> = changes
-        .filter(|change| change.destroys_object())
-        .map(|change| (&change.address, change))
-        .collect();
-    // The dependents of a delete are the recorded ones. Those of a replacement are the declared
-    // ones, which leaves out records with edges that this apply does not bring up to date.
-    let unplanned: HashSet<&Address> = [later, &plan.postponed.held, &plan.postponed.left_out]
-        .into_iter()
-        .flatten()
-        .collect();
-    let mut found = BTreeMap::new();
-    for record in records.filter(|record| !plan.expects.contains_key(&record.addr)) {
-        let may_lag = record.mode == Mode::Data || unplanned.contains(&record.addr);
-        for change in record.used().filter_map(|at| ending.get(at)) {
-            let is_known = change.dependents.binary_search(&record.addr).is_ok()
-                || change
-                    .extras
-                    .indirect_users
-                    .binary_search(&record.addr)
-                    .is_ok();
-            if !(is_known || may_lag && change.action == Action::Replace) {
-                found.entry(&change.address).or_insert(&record.addr);
-            }
-        }
-    }
-    found
 }
 
 #[cfg(test)]

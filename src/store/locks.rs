@@ -108,6 +108,11 @@ impl Locker {
         }
     }
 
+    /// Returns the time by its clock.
+    pub fn now(&self) -> pravo_model::Time {
+        self.clock.now()
+    }
+
     /// Returns the holder, including the details of this process.
     pub fn holder(&self) -> &Holder {
         &self.holder
@@ -268,7 +273,8 @@ impl HeldLock {
 pub enum ReleaseMode {
     /// The node was applied. Nothing is restored, and a reservation ends.
     Done,
-    /// A plan wrote the node. A reservation is restored, but the lock of a stopped apply is not.
+    /// A plan or a failed change wrote the node. A reservation is restored, but the lock of a
+    /// stopped apply is not.
     Written,
     /// Nothing was done. A reservation or the lock of a stopped apply is restored.
     Nothing,

@@ -16,7 +16,7 @@ pub use catalog::{Baseline, ListedPlan, PlanCatalog};
 pub use claims::ClaimError;
 pub use collect::PlanGc;
 pub use progress::{AppliedChange, Claim, ClaimKind, PlanProgress};
-pub use status::{PlanStatus, Stored};
+pub use status::{PlanStatus, RecordFindings, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
 use crate::{Error, Object, PLANS, State, Versioned, WriteOutcome};

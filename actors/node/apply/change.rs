@@ -383,7 +383,7 @@ impl Run<'_> {
         let version = self
             .append(Write::Put(Box::new(record), old_version), Some(touched))
             .await?;
-        if is_create && self.work.lock.try_send(NoteRecorded).is_err() {
+        if is_create && self.lock()?.try_send(NoteRecorded).is_err() {
             tracing::debug!("a lock ended before a note");
         }
 

@@ -16,14 +16,14 @@ use crate::node::ask::{Object, identity_of};
 use crate::node::plan::shown_id;
 use crate::node::record::{GenerationChange, Writer};
 use crate::run::RunError;
-use crate::transaction::{Append, Write};
+use crate::transaction::{Append, Write, WriteBack};
 use pravo_model::{
     Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, TouchedNode,
 };
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::has_other_provider_config;
 use pravo_plan::{Age, ReadKind, Reason};
-use pravo_store::{Version, Versioned};
+use pravo_store::{InheritLocks, Version, Versioned};
 use std::sync::Arc;
 
 impl Run<'_> {
@@ -278,8 +278,35 @@ impl Run<'_> {
             record.revision = old.revision;
         }
 
-        self.put_record(record, LoggedAction::Read).await?;
+        if self.work.target.change.extras.is_carried_answer {
+            self.write_back(record).await?;
+        } else {
+            self.put_record(record, LoggedAction::Read).await?;
+        }
         self.publish(&object.data).await
+    }
+
+    /// Writes an answer like a refresh: under the same revision, and not at all if another job is
+    /// writing its own.
+    async fn write_back(&mut self, mut next: Record) -> Result<(), StepFailure> {
+        let Some(read) = self.work.target.record.as_deref().cloned() else {
+            return Ok(());
+        };
+        self.context.evaluator.note_secrets(&mut next).await;
+        next.revision = read.revision;
+        self.release_permit();
+
+        let write = WriteBack {
+            touched: Some(self.touched(LoggedAction::Read, next.revision)),
+            read,
+            next,
+            inherit: InheritLocks::Only(Default::default()),
+        };
+        match self.work.transaction.send(write).await {
+            Ok(written) => written.map(drop).map_err(RunError::from),
+            Err(_) => Err(RunError::failed("the transaction ended")),
+        }
+        .map_err(StepFailure::Fatal)
     }
 
     /// Calls the provider to read a data source. Returns the answer and the hash of its

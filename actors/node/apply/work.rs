@@ -5,6 +5,8 @@ use crate::node::ask::{Object, identity_of};
 use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_model::{Data, Record, TransactionId};
+use pravo_plan::normal::canonical;
+use pravo_plan::refreshed::rebase;
 use pravo_plan::{Action, Change, PlannedState, ReplaceOrder};
 use pravo_store::Versioned;
 use std::sync::Arc;
@@ -32,6 +34,35 @@ impl ApplyTarget {
             data: Data::clone(&planned_state.prior),
             private: planned_state.private.to_vec(),
         }
+    }
+
+    /// Returns the same change of an object that was read later. Returns `None` if the change
+    /// concerns a value that differs there.
+    pub(crate) fn starting_from(&self, new: Data, private: &[u8]) -> Option<Self> {
+        let change = &*self.change;
+        let mut state = (*self.planned_state).clone();
+        let mut after = change.after.clone();
+        if matches!(change.action, Action::Update | Action::NoOp) && !change.removed {
+            let planned = rebase(&state.planned, change.before.as_deref()?, &new)?;
+            state.planned = Arc::new(canonical(&change.schema, planned));
+            after = Some(Arc::clone(&state.planned));
+        }
+
+        state.private = private.into();
+        if change.action == Action::NoOp {
+            state.planned_private.clone_from(&state.private);
+        }
+        state.prior = Arc::new(new);
+
+        Some(Self {
+            change: Arc::new(Change {
+                before: Some(Arc::clone(&state.prior)),
+                after,
+                ..change.clone()
+            }),
+            planned_state: Arc::new(state),
+            ..self.clone()
+        })
     }
 
     pub(crate) fn is_replaced(&self) -> bool {
@@ -83,7 +114,8 @@ pub(crate) struct ApplyWork {
     pub(crate) is_saved: bool,
     /// The policies, if there are any.
     pub(crate) checker: Option<Arc<crate::graph::policy::PolicyChecker>>,
-    pub(crate) lock: Addr<Lock>,
+    /// The lock of the node. An answer that the plan carries has none.
+    pub(crate) lock: Option<Addr<Lock>>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
 }

@@ -5,8 +5,9 @@ use super::{ApplyRun, actor_ended};
 use crate::options::LastCheck;
 use crate::run::RunError;
 use pravo_model::Address;
+use pravo_model::record::Expectations;
 use pravo_plan::Action;
-use pravo_plan::stale::{refreshed_otherwise, stale_with};
+use pravo_plan::stale::refreshed_otherwise;
 use pravo_store::{Error, Records, moves};
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ impl ApplyRun<'_> {
 
         let spelling = &self.context.graph.spelling;
         let current = |it: &Address| Some(&planned.get(it)?.value);
-        let changed = stale_with(&self.plan, self.changes(), current);
+        let changed = self.plan.conflicts(&self.expectations(), current);
         let graph = &self.context.graph;
         graph.refuse_empty_blocks(self.changes().filter_map(|it| {
             Some((
@@ -75,6 +76,17 @@ impl ApplyRun<'_> {
             ));
         }
         Ok(CheckedRecords { stored, planned })
+    }
+
+    /// Returns what this part of the plan expects. Only a saved plan has the digests to judge a
+    /// record by its values.
+    pub(super) fn expectations(&self) -> Expectations {
+        let expected = self.plan.expectations_of(self.changes(), &self.later);
+        if self.is_saved {
+            expected
+        } else {
+            expected.by_revisions()
+        }
     }
 
     /// Reads each record that the plan names by itself, because a listing may lag behind. The

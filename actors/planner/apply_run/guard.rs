@@ -7,7 +7,6 @@ use crate::planner::gate::DestroyGate;
 use crate::record_index::RecordIndex;
 use pravo_model::{Address, Mode, Record};
 use pravo_plan::Change;
-use pravo_plan::stale::new_dependents;
 use pravo_store::Records;
 use std::collections::{BTreeMap, HashSet};
 
@@ -60,8 +59,7 @@ impl ApplyRun<'_> {
         let mut users = self.new_indirect_users(&record_index);
 
         let all = records.values().map(|stored| &stored.value);
-        let direct = new_dependents(&self.plan, self.changes(), &self.later, all).into_iter();
-        users.extend(direct.map(|(used, by)| (used.clone(), by.clone())));
+        users.extend(self.expectations().new_users(all));
 
         let mut gate = DestroyGate::new(graph, record_index, is_destroy, going.cloned().collect());
         gate.new_dependents = users;

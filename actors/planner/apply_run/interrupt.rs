@@ -15,9 +15,10 @@ impl ApplyRun<'_> {
         running: &HashMap<usize, usize>,
     ) -> Result<(), RunError> {
         let mut idle = Vec::from_iter(0..self.tasks.len());
-        idle.retain(|it| {
-            !running.contains_key(it) && self.locks.contains_key(&self.tasks[*it].address)
-        });
+        idle.retain(|it| !running.contains_key(it));
+        self.release_families_of(&idle).await?;
+
+        idle.retain(|it| self.locks.contains_key(&self.tasks[*it].address));
         if idle.is_empty() {
             return Ok(());
         }

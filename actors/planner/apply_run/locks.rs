@@ -10,7 +10,7 @@ use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
 use pravo_plan::{Action, Change, Plan};
 use pravo_store::{ApplyIntent, InheritLocks, LockError, LockOptions, ReleaseMode};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -53,9 +53,10 @@ impl ApplyRun<'_> {
     pub(super) async fn acquire_locks(&mut self, lock_timeout: Duration) -> Result<(), RunError> {
         let context = self.context;
         let mut addresses = self.locked_nodes();
-        self.locks_without_records = context.graph.family_locks(self.changes());
-        self.locks_without_records.extend(self.stand_in());
-        addresses.extend(self.locks_without_records.clone());
+        self.locks_without_records = self.members_of_families();
+        self.locks_without_records
+            .extend(self.stand_in().map(|it| (it, BTreeSet::new())));
+        addresses.extend(self.locks_without_records.keys().cloned());
 
         let options = LockOptions {
             txn: Some(self.txn.clone()),
@@ -92,14 +93,58 @@ impl ApplyRun<'_> {
     }
 
     fn locked_nodes(&self) -> BTreeSet<Address> {
-        let changed = self.tasks.iter().map(|task| &task.address);
+        let locked = self.changes().filter(|it| !it.extras.is_carried_answer);
+        let changed = locked.map(|it| &it.address);
         changed.chain(&self.writes.other_locks).cloned().collect()
+    }
+
+    /// Returns the indexes of the tasks that need the lock of each family.
+    fn members_of_families(&self) -> BTreeMap<Address, BTreeSet<usize>> {
+        let mut members = BTreeMap::<_, BTreeSet<_>>::new();
+        for (index, change) in self.changes().enumerate() {
+            for family in self.context.graph.family_locks([change]) {
+                members.entry(family).or_default().insert(index);
+            }
+        }
+        members
+    }
+
+    /// Notes that some tasks will make no more calls, and releases each family that has no other
+    /// task left.
+    pub(super) async fn release_families_of(&mut self, ended: &[usize]) -> Result<(), RunError> {
+        let is_free = |_: &Address, members: &mut BTreeSet<usize>| {
+            let count = members.len();
+            for index in ended {
+                members.remove(index);
+            }
+            count > 0 && members.is_empty()
+        };
+        let free = self.locks_without_records.extract_if(.., is_free);
+        let free = Vec::from_iter(free.map(|(address, _)| address));
+        self.release_locks_without_records(free).await
+    }
+
+    async fn release_locks_without_records(
+        &mut self,
+        addresses: Vec<Address>,
+    ) -> Result<(), RunError> {
+        let mut result = Ok(());
+        for address in addresses {
+            let Some(lock) = self.locks.remove(&address) else {
+                continue;
+            };
+            let held = lock.send(HandOver).await;
+            let held = held.map_err(|_| actor_ended(&format!("the lock of {address}")))?;
+            let released = self.context.locker.release(held, ReleaseMode::Done).await;
+            result = result.and(released.map_err(RunError::from));
+        }
+        result
     }
 
     /// Returns the address that an apply of only outputs and policies locks, so that a newer job
     /// sees it. No other apply needs that lock.
     fn stand_in(&self) -> Option<Address> {
-        let is_needed = self.tasks.is_empty() && self.claim.is_some();
+        let is_needed = self.locked_nodes().is_empty() && self.claim.is_some();
         let text = is_needed.then(|| format!("$outputs.\"{}\"", self.txn))?;
         Some(Address::parse(&text).expect("an ID needs no escape"))
     }
@@ -140,12 +185,8 @@ impl ApplyRun<'_> {
         let all = Vec::from_iter(0..self.tasks.len());
         let mut result = self.release_locks_of_tasks(&all).await;
         result = result.and(self.release_locks_of_moves().await);
-        for address in &self.locks_without_records {
-            let held = self.locks[address].send(HandOver).await;
-            let held = held.map_err(|_| actor_ended(&format!("the lock of {address}")))?;
-            let released = self.context.locker.release(held, ReleaseMode::Done).await;
-            result = result.and(released.map_err(RunError::from));
-        }
+        let rest = std::mem::take(&mut self.locks_without_records).into_keys();
+        result = result.and(self.release_locks_without_records(rest.collect()).await);
         self.context.locker.remove_inherited_journals().await;
         result
     }
@@ -165,7 +206,7 @@ impl ApplyRun<'_> {
                     Some((task, self.locks.remove(&task.address)?.send(HandOver)))
                 }));
 
-            let (mut done, mut untouched) = (Vec::new(), Vec::new());
+            let (mut done, mut failed, mut untouched) = (Vec::new(), Vec::new(), Vec::new());
             for (task, answer) in asked {
                 let Ok(held) = answer.await else {
                     let name = self.context.graph.spell(&task.address);
@@ -174,7 +215,8 @@ impl ApplyRun<'_> {
                 };
                 match task.report.as_ref().map(|it| it.lock).unwrap_or_default() {
                     LockEnd::Unused => untouched.push(held),
-                    LockEnd::Served => done.push(held),
+                    LockEnd::Served if task.is_done() => done.push(held),
+                    LockEnd::Served => failed.push(held),
                     LockEnd::Trace => {
                         result = result.and(locker.leave(held).await.map_err(RunError::from));
                     }
@@ -182,9 +224,11 @@ impl ApplyRun<'_> {
                 }
             }
 
-            for (held, release_mode) in
-                [(done, ReleaseMode::Done), (untouched, ReleaseMode::Nothing)]
-            {
+            for (held, release_mode) in [
+                (done, ReleaseMode::Done),
+                (failed, ReleaseMode::Written),
+                (untouched, ReleaseMode::Nothing),
+            ] {
                 let released = locker.release_all(held, release_mode).await;
                 result = result.and(released.map_err(RunError::from));
             }

@@ -30,7 +30,7 @@ impl ApplyRun<'_> {
         let input = PlanInput::of(records.clone(), context.nodes.clock.now());
         context.evaluator.ask(Load(input)).await?;
 
-        let changes = self.changes().chain(&self.plan.unused_answers);
+        let changes = self.changes().chain(&self.plan.own_answers);
         self.publish_planned(changes.filter_map(|it| Some((it, it.after.clone()?))))
             .await
     }

@@ -86,7 +86,13 @@ impl ApplyRun<'_> {
                 propagation.finish_failed(step);
                 order.block_after(step, &mut is_doomed);
             }
+            let is_last_step = self.tasks[index].node.is_none() || !report.is_done();
             self.add_report(index, report).await;
+
+            // After the last step of all, the families go with the other locks.
+            if is_last_step && self.finished < self.tasks.len() {
+                released = released.and(self.release_families_of(&[index]).await);
+            }
         }
     }
 
@@ -136,7 +142,7 @@ impl ApplyRun<'_> {
             target: task.target.take()?,
             is_saved: self.is_saved,
             checker: self.checker.clone(),
-            lock: self.locks[&task.address].clone(),
+            lock: self.locks.get(&task.address).cloned(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
         };

@@ -1,27 +1,30 @@
 //! Proves that a saved plan still holds although other jobs have recorded new values.
 //!
 //! Revisions can't tell. A refresh in a Terraform folder keeps them, because most readers of a
-//! database use its ID, and not the time that has advanced in it.
+//! database use its ID, and not the time that has advanced in it. And a colleague's tag on a network
+//! raises one, although no server below it is affected.
 //!
 //! If any object that the plan depends on differs, the root is evaluated with the new values. The
 //! plan is stale unless its instances, configurations, provider configurations and outputs come out
 //! as they did, and each provider still plans the same for an object that differs. Whatever can't
 //! be evaluated or asked counts as changed. All of this happens under the locks, before any write.
 //!
-//! Read next: `plan_run/digests.rs` for what a plan keeps, and `rebase.rs` for its own objects.
+//! Read next: `plan_run/digests.rs` for what a plan keeps, `inputs.rs` for the records that
+//! differ, and `rebase.rs` for the plan's own objects.
 
 mod earlier;
+mod inputs;
 mod rebase;
 
 use super::ApplyRun;
-use crate::evaluator::rounds::{DigestScope, FindOtherNodes};
+use crate::evaluator::rounds::{CheckConditions, DigestScope, FindOtherNodes};
 use crate::evaluator::{CheckAnswer, EvaluateCommands};
 use crate::graph::ephemerals::EphemeralReader;
-use crate::graph::plan_scope::{PlanScope, is_covered_by_revision};
+use crate::graph::plan_scope::PlanScope;
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::command::ProvisionerPhase;
-use pravo_model::{Address, Record, Time};
+use pravo_model::{Address, Record};
 use pravo_plan::refreshed::as_far_as_planned;
 use pravo_plan::{Change, EvaluationDigests};
 use pravo_store::Records;
@@ -52,45 +55,38 @@ impl ApplyRun<'_> {
         let mut scope = PlanScope::of(&graph, &self.plan, self.changes());
         scope.drop_outputs_of(&graph, &self.later);
 
+        self.refuse_reversed_edges(&records)?;
         let refreshed = self.find_refreshed(&scope, &records);
         if !refreshed.is_empty() {
             scope.keep_reached(&graph, refreshed.iter());
             let differences = self.find_differences(scope, &refreshed, &records).await?;
             self.refuse_differences(&refreshed, differences)?;
         }
-        self.restore(&records).await
+        self.restore(&records).await?;
+        self.refuse_failed_conditions().await
     }
 
-    /// Returns the records whose objects may not be those that the plan has seen.
-    fn find_refreshed(&self, scope: &PlanScope, records: &RecordIndex) -> BTreeSet<Address> {
-        let (graph, plan) = (&*self.context.graph, &self.plan);
-        let planned_at = Time::parse(&plan.header.created).ok();
-        let applied = BTreeSet::from_iter(plan.applied_changes.iter().map(|it| &it.address));
-
-        let may_differ = |address: &&Address| {
-            let digest = plan.input_digests.get(*address);
-            let Some(record) = records.get(address) else {
-                return digest.is_some() && !applied.contains(*address);
-            };
-            let carried = plan.carried.refreshes.get(*address);
-
-            match digest
-                .cloned()
-                .or_else(|| Some(carried?.record.object_digest()))
-            {
-                _ if is_covered_by_revision(graph, plan, record) => false,
-                // An earlier part has written this record, so its digest is of no use.
-                _ if applied.contains(*address) => {
-                    record.refreshed_at > record.applied_at.max(planned_at)
-                }
-                Some(digest) => !record.has_object_digest(&digest),
-                None => plan.evaluation.is_some() || record.updated_at > planned_at,
-            }
+    /// Fails if a condition of a folder no longer holds with the planned values. The apply would
+    /// otherwise find that only after its changes.
+    async fn refuse_failed_conditions(&self) -> Result<(), RunError> {
+        let graph = &self.context.graph;
+        let postponed = &self.plan.postponed;
+        let is_left_out = |node: &Address| postponed.left_out.binary_search(node).is_ok();
+        let nodes = graph.checked_nodes(self.later.iter().chain(&postponed.held), is_left_out);
+        let Some(nodes) = nodes.filter(|_| !self.plan.is_destroy()) else {
+            return Ok(());
         };
 
-        let named = plan.expects.keys().chain(plan.reads.keys());
-        let inputs = BTreeSet::from_iter(scope.inputs(graph).chain(named));
-        inputs.into_iter().filter(may_differ).cloned().collect()
+        let Err(errors) = self.context.evaluator.ask(CheckConditions(nodes)).await? else {
+            return Ok(());
+        };
+        let errors = RunError::from(errors).diagnostics.into_iter();
+        let reasons = errors.map(|it| format!("with the values recorded since, {}", it.summary));
+        Err(RunError::stale(
+            true,
+            &Vec::from_iter(reasons),
+            &graph.spelling.command_hints,
+        ))
     }
 
     async fn find_differences(
@@ -108,6 +104,7 @@ impl ApplyRun<'_> {
         self.restore(records).await?;
         self.hide_results_of_earlier_parts(refreshed, records)
             .await?;
+        self.publish_later_answers(refreshed, records).await?;
         self.call_functions(&scope).await?;
 
         // The graph is made of the values from before the locks, and of those that the plan brings.
@@ -121,7 +118,11 @@ impl ApplyRun<'_> {
             .nodes
             .extend(self.other_commands(&scope, refreshed).await?);
         match &self.plan.evaluation {
-            Some(planned) => self.compare_digests(planned, scope, &mut found).await?,
+            Some(planned) => {
+                let other = self.compare_digests(planned, scope, &mut found).await?;
+                let other = self.unexplained(other, refreshed, records).await?;
+                found.nodes.extend(other);
+            }
             None => {
                 self.compare_without_digests(&scope, records, &mut found)
                     .await?
@@ -172,7 +173,7 @@ impl ApplyRun<'_> {
     }
 
     /// Calls the functions of providers that the scope needs.
-    async fn call_functions(&self, scope: &PlanScope) -> Result<(), RunError> {
+    pub(super) async fn call_functions(&self, scope: &PlanScope) -> Result<(), RunError> {
         let ephemerals = &self.context.graph.ephemerals;
         let nodes = scope.nodes.iter().map(|it| EphemeralReader::Node(*it));
         let providers = scope
@@ -193,12 +194,13 @@ impl ApplyRun<'_> {
         Ok(())
     }
 
+    /// Returns the nodes with another configuration, and adds all else that differs to `found`.
     async fn compare_digests(
         &self,
         planned: &EvaluationDigests,
         scope: PlanScope,
         found: &mut Differences,
-    ) -> Result<(), RunError> {
+    ) -> Result<Vec<Address>, RunError> {
         let graph = &self.context.graph;
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let paths = named.flat_map(|it| crate::graph::undecided::prefixes(it.as_str()));
@@ -216,13 +218,10 @@ impl ApplyRun<'_> {
             .outputs
             .iter()
             .map(|it| graph.outputs[*it].address.to_string());
-        found
-            .nodes
-            .extend(unproven(nodes, &planned.configs, &now.configs));
         found.loops = unproven(loops, &planned.instances, &now.instances);
         found.providers = unproven(scope.providers.clone(), &planned.providers, &now.providers);
         found.outputs = unproven(outputs, &planned.outputs, &now.outputs);
-        Ok(())
+        Ok(unproven(nodes, &planned.configs, &now.configs))
     }
 
     /// Returns the changes whose provisioners would run other commands than the plan shows.

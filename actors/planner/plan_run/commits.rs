@@ -72,6 +72,7 @@ impl PlanRun<'_> {
             .and_then(|meta| meta.terraform.as_ref());
         ObservedJobs {
             imported_tfstate: link.map(|link| link.imported_digest().to_owned()),
+            log_start: self.log_start.clone(),
             ..ObservedJobs::default()
         }
     }

@@ -43,16 +43,27 @@ impl PlanRun<'_> {
         plan.input_digests = digests;
 
         // An object that an earlier part of the plan has created may be refreshed too.
-        let created = plan.changes.iter().filter(|it| it.action == Action::Create);
+        let created = plan
+            .changes
+            .iter()
+            .filter(|it| matches!(it.action, Action::Create | Action::Read));
         let created = created.filter(|_| graph.conventions.carries_writes);
         let inputs = plan.input_digests.keys();
         scope.keep_reached(graph, inputs.chain(created.map(|it| &it.address)));
-        plan.evaluation = Some(
-            self.context
-                .evaluator
-                .ask(DigestScope(scope, loops))
-                .await?,
-        );
+        let mut digests = self
+            .context
+            .evaluator
+            .ask(DigestScope(scope, loops))
+            .await?;
+
+        // In CUE, any write to a record that the plan reads makes it stale.
+        if graph.conventions.carries_writes {
+            let read = plan.reads.keys().filter_map(|it| results.records.get(it));
+            digests.identities = read
+                .map(|it| (it.addr.clone(), it.identity_digest()))
+                .collect();
+        }
+        plan.evaluation = Some(digests);
         Ok(())
     }
 }

@@ -1,13 +1,31 @@
-//! Marks the reads of a plan that its apply need not record.
+//! Marks the reads of a plan that its apply need not lock, or not even record.
 
 use super::PlanRun;
 use crate::evaluator::rounds::FindUnused;
 use crate::evaluator::state::NewAnswer;
 use crate::run::RunError;
-use pravo_plan::{Change, ReadKind, Refresh};
+use pravo_model::Mode;
+use pravo_plan::{Action, Change, ReadKind, Refresh};
 use std::collections::BTreeMap;
 
 impl PlanRun<'_> {
+    /// Marks the answers that travel in the plan of a folder.
+    pub(super) fn mark_carried_answers(&self, changes: &mut [Change]) {
+        if !self.context.graph.conventions.carries_writes {
+            return;
+        }
+        for change in changes {
+            let is_answer = change.action == Action::Read && !change.deferred();
+            let record = self.results.records.get(&change.address);
+            if is_answer
+                && record.is_some_and(|it| it.mode == Mode::Data)
+                && change.moved_from().is_none()
+            {
+                change.extras.is_carried_answer = true;
+            }
+        }
+    }
+
     /// Marks the data sources whose answers differ only in what nothing uses.
     pub(super) async fn mark_unused_answers(&self, changes: &mut [Change]) -> Result<(), RunError> {
         let graph = &self.context.graph;

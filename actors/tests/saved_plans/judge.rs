@@ -1,13 +1,15 @@
 //! Says what a saved plan may do, and when it must not be refused.
 
-use super::text::Text;
+use super::text::{PARENT, Text};
 use crate::RunError;
 use crate::testing::World;
+use crate::testing::estate::{address, text as named};
 use crate::testing::mortal::Life;
-use pravo_model::{Address, Attributes, Data, Record, Time};
-use pravo_plan::{Change, Plan, Refresh};
+use pravo_model::{Address, Attributes, Data, Mode, Record, Time};
+use pravo_plan::{Action, Change, Plan, Refresh};
+use pravo_spec::Ignored;
 use pravo_store::{block_on, moves};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The arguments of an object and the endpoint through which it was written, or `None` if there is
@@ -18,17 +20,37 @@ pub(super) fn outcome_of(world: &World, name: &str) -> Outcome {
     let cloud = world.cloud.lock();
     let thing = cloud.things.get(&format!("id-{name}"))?;
     let [input, force, secret] = ["input", "force", "secret"].map(|it| thing.get(it).cloned());
+    let secret = secret.filter(|_| name != PARENT);
     Some([input, force, secret, cloud.written_at.get(name).cloned()])
 }
 
-/// Returns a copy of the world in which a new plan of the same records has been applied, and the
-/// error that has stopped it. What the saved plan has refreshed counts as recorded, unless a later
-/// refresh is.
+/// Returns the parts of the parent.
+pub(super) fn parts(world: &World) -> Option<Data> {
+    let cloud = world.cloud.lock();
+    let parent = cloud.things.get(&format!("id-{PARENT}"))?;
+    parent.get("secret").cloned()
+}
+
+/// A copy of the world in which a new plan has been applied.
+pub(super) struct NewPlan {
+    pub(super) world: World,
+    /// The error that has stopped it.
+    pub(super) error: Option<RunError>,
+}
+
+pub(super) fn is_of_condition(error: &RunError) -> bool {
+    error.to_string().contains("a condition is false")
+}
+
+/// Makes a new plan of the same records, and applies it. What the saved plan has refreshed counts
+/// as recorded, unless a later refresh is. Like the plan of a branch, it leaves alone the objects
+/// that colleagues have `written` since.
 pub(super) fn after_new_plan(
     world: &World,
     text: &Text,
     saved: &Plan,
-) -> (World, Option<RunError>) {
+    written: &BTreeSet<String>,
+) -> NewPlan {
     let mut copy = World::new();
     (copy.conventions, copy.clock) = (world.conventions, Arc::clone(&world.clock));
     copy.refresh = Refresh::Nothing;
@@ -38,6 +60,7 @@ pub(super) fn after_new_plan(
     {
         let (mut cloud, original) = (copy.cloud.lock(), world.cloud.lock());
         cloud.named_ids = true;
+        cloud.suffix = original.suffix.clone();
         cloud.things = original.things.clone();
         cloud.written_at = original.written_at.clone();
     }
@@ -58,7 +81,7 @@ pub(super) fn after_new_plan(
     // A plan does not carry what it has found under a new configuration of the provider.
     let records = copy.records();
     let planned_at = Time::parse(&saved.header.created).ok();
-    for change in &saved.changes {
+    for change in saved.changes.iter().filter(|it| it.mode == Mode::Managed) {
         let stored = records.get(&change.address);
         let stored = stored.or_else(|| records.get(change.moved_from()?));
         if let Some(stored) = stored.filter(|it| it.refreshed_at < planned_at) {
@@ -69,8 +92,30 @@ pub(super) fn after_new_plan(
         }
     }
 
-    let error = copy.apply(&text.sketch()).map_or_else(Some, |it| it.error);
-    (copy, error)
+    // An approved replacement stays one, even if the result of an earlier part makes it needless.
+    if !saved.applied_changes.is_empty() {
+        let replaced = saved
+            .changes
+            .iter()
+            .filter(|it| it.action == Action::Replace);
+        copy.replace = replaced.map(|it| it.address.clone()).collect();
+    }
+
+    let mut sketch = text.sketch();
+    for node in &mut sketch.nodes {
+        let is_changed = saved
+            .change(&address(&node.name))
+            .is_some_and(Change::is_change);
+        let is_theirs = written
+            .iter()
+            .any(|it| node.attributes.get("name") == Some(&named(it)));
+        if is_theirs && !is_changed {
+            node.lifecycle.ignored = Ignored::All;
+        }
+    }
+
+    let error = copy.apply(&sketch).map_or_else(Some, |it| it.error);
+    NewPlan { world: copy, error }
 }
 
 /// Returns a record as it would be if it had the object that a change starts from.
@@ -86,8 +131,27 @@ fn as_found(change: &Change, stored: &Record, now: Option<Time>) -> Record {
     found
 }
 
-/// All that a plan may depend on in the records. An echo that its text does not read is left out,
-/// where a refresh keeps revisions.
+/// Returns true if each object that a plan updates has the arguments that the plan has read. The
+/// parts of the parent may differ, unless the apply would then find another echo too.
+pub(super) fn updates_are_as_read(world: &World, saved: &Plan) -> bool {
+    let cloud = world.cloud.lock();
+    let updates = saved
+        .changes
+        .iter()
+        .filter(|it| it.action == Action::Update);
+
+    updates.filter_map(|it| it.before.as_ref()).all(|before| {
+        let thing = cloud
+            .things
+            .get(before.get("id").unwrap().as_str().unwrap());
+        let is_same = |name: &str| thing.is_some_and(|it| it.get(name) == before.get(name));
+        is_same("input") && is_same("force") && (is_same("secret") || is_same("echo"))
+    })
+}
+
+/// All that a plan may depend on in the records. In a folder that leaves out the answers of data
+/// sources, an echo that its text does not read, and what a colleague's update sets in a resource
+/// that the plan does not change.
 pub(super) fn used_values(world: &World, text: &Text, saved: &Plan) -> BTreeMap<Address, String> {
     let mut records = world.records();
     moves::as_planned(&mut records, &saved.carried);
@@ -104,10 +168,20 @@ pub(super) fn used_values(world: &World, text: &Text, saved: &Plan) -> BTreeMap<
         if !is_shown && !text.reads_echo_of(values["name"].as_str().unwrap()) {
             values["echo"].take();
         }
-        format!("{values} {}", record.gone)
+        if change.is_some_and(|it| !it.is_mere_refresh()) {
+            return format!("{values} {} {}", record.gone, record.revision);
+        }
+
+        if !record.is_marked() {
+            values["input"].take();
+            values["secret"].take();
+        }
+        let facts = (record.gone, &record.generation, &record.dependencies);
+        format!("{values} {facts:?} {}", record.is_finished())
     };
     records
         .iter()
+        .filter(|(_, it)| it.mode == Mode::Managed || !world.conventions.carries_writes)
         .map(|(address, it)| (address.clone(), describe(it)))
         .collect()
 }

@@ -1,7 +1,10 @@
 //! The random configuration that a team edits.
 
+use crate::testing::cloud::DOCUMENT;
 use crate::testing::dice::Dice;
 use crate::testing::estate::{Maybe, Piece, Sketch, Sketched, address, of, text};
+use pravo_model::AttributePath;
+use pravo_spec::Ignored;
 
 /// The two addresses of each resource. Its object is named after the first.
 pub(crate) const ADDRESSES: [[&str; 2]; 5] = [
@@ -15,6 +18,10 @@ pub(crate) const ADDRESSES: [[&str; 2]; 5] = [
 /// The number of resources that are never removed. They decide the loop and configure a provider.
 const BASE: usize = 2;
 
+/// The object whose `secret` stands for its parts. Other applies set those, and its text ignores
+/// them.
+pub(crate) const PARENT: &str = "net";
+
 /// An attribute of the resource with this number.
 type Reference = (usize, &'static str);
 
@@ -26,6 +33,8 @@ pub(crate) struct Text {
     /// The endpoint of the second provider instance.
     west: Reference,
     outputs: [Option<Reference>; 2],
+    /// The echo that a condition reads.
+    condition: Option<Reference>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -33,6 +42,8 @@ struct Resource {
     is_absent: bool,
     is_moved: bool,
     is_west: bool,
+    /// True if it reads a data source, which finds the same role for each job's session.
+    reads_role: bool,
     /// An edit of this updates the object and its echo.
     input: usize,
     /// An edit of this updates the object, and leaves its echo alone.
@@ -50,6 +61,7 @@ impl Text {
             Resource {
                 is_absent: number >= BASE && dice.one_in(4),
                 is_west: number >= BASE && dice.one_in(4),
+                reads_role: dice.one_in(3),
                 input_reads: (0..count).map(|_| reference(dice, number)).collect(),
                 force_reads: (number > 0 && dice.one_in(4)).then(|| reference(dice, number)),
                 ..Resource::default()
@@ -60,6 +72,7 @@ impl Text {
             members: [dice.one_in(2), dice.one_in(3)],
             west: (0, if dice.one_in(3) { "name" } else { "echo" }),
             outputs: [dice.one_in(2).then(|| reference(dice, BASE)), None],
+            condition: dice.one_in(2).then(|| (dice.below(BASE), "echo")),
         }
     }
 
@@ -93,6 +106,7 @@ impl Text {
         let of_resources = present.flat_map(|it| it.input_reads.iter().chain(&it.force_reads));
         let mut all = of_resources
             .chain(self.outputs.iter().flatten())
+            .chain(&self.condition)
             .chain([&self.west]);
         all.any(|it| *it == (number, "echo")) || self.members.get(number) == Some(&true)
     }
@@ -101,6 +115,15 @@ impl Text {
         let present = (0..ADDRESSES.len()).filter(|it| !self.resources[*it].is_absent);
         let mut sketch = Sketch::new(present.map(|it| self.sketch_of(it)));
         sketch.west = Some(self.value("", [&self.west]));
+        sketch.nodes.extend([
+            Sketched::lookup("caller", text("deployer")).aged("always"),
+            Sketched::lookup("role", of("caller", "value"))
+                .of_type(DOCUMENT)
+                .aged("always"),
+        ]);
+        if self.condition.is_some() {
+            sketch.conditions.push(self.value("", &self.condition));
+        }
 
         for number in (0..BASE).filter(|it| self.members[*it]) {
             sketch = sketch.maybe(Maybe {
@@ -120,15 +143,20 @@ impl Text {
     fn sketch_of(&self, number: usize) -> Sketched {
         let resource = &self.resources[number];
         let [first, _] = ADDRESSES[number];
+        let mut input = self.value(format!("yes{}", resource.input), &resource.input_reads);
+        if resource.reads_role {
+            input.extend(of("role", "value"));
+        }
+
         let mut node = Sketched::thing(self.address_of(number))
             .with("name", text(first))
-            .with(
-                "input",
-                self.value(format!("yes{}", resource.input), &resource.input_reads),
-            )
+            .with("input", input)
             .with("force", self.value(resource.force, &resource.force_reads))
             .with("secret", text(format!("hush-hush-{}", resource.secret)));
 
+        if first == PARENT {
+            node.lifecycle.ignored = Ignored::Parts(vec![AttributePath::attribute("secret")]);
+        }
         node.from.extend(resource.is_moved.then(|| address(first)));
         if resource.is_west { node.west() } else { node }
     }

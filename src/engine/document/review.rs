@@ -4,8 +4,8 @@ use super::Verdict;
 use super::commands::{apply_command, command, only_command};
 use pravo_model::policy::{Demand, GrantedApprovals, Role};
 use pravo_model::transaction::Commit;
-use pravo_model::{Address, Time};
-use pravo_store::plans::{Counts, PlanProgress, PlanStatus, Summary};
+use pravo_model::{Address, Spelling, Time};
+use pravo_store::plans::{Counts, PlanProgress, PlanStatus, RecordFindings, Summary};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -44,6 +44,7 @@ pub struct Review {
     pub(crate) approved: GrantedApprovals,
     pub(crate) summary: Summary,
     pub(crate) progress: PlanProgress,
+    pub(crate) records: RecordFindings,
 }
 
 /// A member who has approved a plan.
@@ -94,6 +95,19 @@ impl Review {
             return Some(false);
         }
         Some(self.differences.as_ref()?.is_empty() && self.verdict.refusals.is_empty())
+    }
+
+    /// Returns a line for each record that makes the plan stale.
+    #[doc(hidden)]
+    pub fn causes(&self, spelling: &Spelling) -> Vec<String> {
+        self.records.causes(spelling)
+    }
+
+    /// Returns the resources that it reads, and that another apply has updated. Only its own apply
+    /// can tell if that makes it stale.
+    #[doc(hidden)]
+    pub fn updated_reads(&self) -> &[Address] {
+        &self.records.updated
     }
 
     /// Returns the resources that the plan changes.

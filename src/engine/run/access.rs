@@ -63,6 +63,12 @@ pub(super) fn write_policy(options: &Options, seal: SealStatus) -> WritePolicy {
     }
 }
 
+/// Returns true if a plan writes its refreshes itself. In a temporary copy of Terraform's file they
+/// would be lost, so a plan that is to be saved carries them.
+pub(super) fn records_refresh(options: &Options, is_temporary: bool) -> bool {
+    options.records_refresh && !(is_temporary && options.purpose.may_save())
+}
+
 /// Returns the moment at which a run that may write gets ready for that.
 pub(super) fn preparation(
     options: &Options,

@@ -1,6 +1,7 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
 use super::pending::PendingRun;
+use pravo_model::record::new_user_text;
 
 use super::{late_states, load};
 use crate::context::Context;
@@ -10,7 +11,7 @@ use crate::providers::{installer, sources};
 use pravo_actors::{PluginInfo, RunError};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanInputs, TargetRoot};
-use pravo_plan::stale::{expected, new_dependents};
+use pravo_plan::stale::expected;
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
 use std::collections::BTreeMap;
@@ -65,14 +66,9 @@ impl Checkout {
 
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
         let all = records.values().map(|stored| &stored.value);
-        let in_use = new_dependents(plan, plan.changes.iter(), &[], all);
         let spelling = self.specification.declarations().spelling();
-        for (used, by) in in_use {
-            reasons.push(format!(
-                "{} has come to depend on {}",
-                spelling.of(by),
-                spelling.of(used)
-            ));
+        for (used, by) in plan.expectations().new_users(all) {
+            reasons.push(new_user_text(&used, &by, &spelling));
         }
         reasons
     }

@@ -27,7 +27,7 @@ pub(super) fn ask_for(
     let changes: HashMap<_, _> = plan
         .changes
         .iter()
-        .chain(&plan.unused_answers)
+        .chain(&plan.own_answers)
         .map(|it| (&it.address, it))
         .collect();
     let mut object_of = |address: &Address| {

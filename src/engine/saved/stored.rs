@@ -12,7 +12,7 @@ use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanPart, SavedPlanData, Selection};
-use pravo_store::plans::{Claim, ClaimError, PlanProgress, PlanStatus, Summary};
+use pravo_store::plans::{Claim, ClaimError, PlanProgress, PlanStatus, Stored, Summary};
 use pravo_store::{RENEW_EVERY, State};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +25,8 @@ struct Claimed<'a> {
     has_ended: bool,
     /// Parts ran side by side, so that none of them has recorded all outputs and the policies.
     needs_closing: bool,
+    /// The status after this part, if changes are left.
+    rest: Option<Stored>,
 }
 
 /// Applies the stored plan whose ID begins with `word`.
@@ -59,6 +61,7 @@ pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Ap
         approvals,
         has_ended: false,
         needs_closing: false,
+        rest: None,
     };
     let renew = || {
         if let Err(error) = context.wait(store.locker.renew_claim(id, &claim)) {
@@ -168,7 +171,17 @@ impl Source for Claimed<'_> {
     }
 
     fn command(&self) -> String {
-        apply_command(self.summary)
+        match &self.rest {
+            Some(rest) if rest.status == PlanStatus::PartlyStale => {
+                only_command(self.summary, &rest.live)
+            }
+            _ => apply_command(self.summary),
+        }
+    }
+
+    fn is_open(&self) -> bool {
+        let is_stale = |it: &Stored| matches!(it.status, PlanStatus::Stale(_));
+        !self.rest.as_ref().is_some_and(is_stale)
     }
 
     fn current(&self, _: &Context, saved: &SavedPlanData, part: &PlanPart) -> Plan {
@@ -211,6 +224,10 @@ impl Source for Claimed<'_> {
             .count();
         if left == 0 {
             self.store.end_reservations(context, self.summary);
+        } else {
+            // It serves only the advice, and the next apply checks for itself.
+            let status = self.store.locker.plan_status(self.summary);
+            self.rest = context.wait(status).ok();
         }
         self.needs_closing =
             left == 0 && progress.finished.is_none() && !self.summary.ends_with(&progress);

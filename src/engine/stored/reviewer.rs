@@ -7,6 +7,7 @@ use crate::error::Error;
 use crate::run::Checkout;
 use crate::state::Listing;
 use pravo_actors::{PolicyChecker, PolicyResult};
+use pravo_model::Diagnostic;
 use pravo_model::policy::{Demand, Policies, Role};
 use pravo_plan::{Plan, PlanMode};
 use pravo_store::Records;
@@ -67,13 +68,23 @@ impl StoredPlans {
             .find(|it| commit.is_some() && it.commit == commit);
         match last.filter(|it| matches!(it.status, PlanStatus::Applied(_))) {
             Some(applied) if self.has_given_values(applied)? => Ok(applied.id.clone()),
-            _ => Err(Error::stale(format!(
-                "no stored plan fits this checkout and the state; {} says why, and {} makes a new \
-                 one",
-                self.context.command("plan list"),
-                self.context.command("plan --store")
-            ))),
+            _ => Err(self.none_fits(last)),
         }
+    }
+
+    /// Returns the error for a checkout without a plan. `last` is the newest one of its commit.
+    fn none_fits(&self, last: Option<&Review>) -> Error {
+        let mut error = Diagnostic::error(format!(
+            "no stored plan fits this checkout and the state; {} says why, and {} makes a new one",
+            self.context.command("plan list"),
+            self.context.command("plan --store")
+        ));
+        if let Some(review) = last {
+            for cause in review.causes(&self.context.spelling()) {
+                error.add_cause("", Diagnostic::error(format!("{}: {cause}", review.id)));
+            }
+        }
+        Error::Stale(vec![error])
     }
 
     /// Returns true if a plan was made with the values that this command gives its variables.
@@ -134,6 +145,7 @@ impl StoredPlans {
             differences: None,
             approved: summary.approved(&approvals),
             progress: stored.progress,
+            records: stored.findings,
             summary,
         })
     }

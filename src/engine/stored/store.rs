@@ -105,10 +105,6 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         unused: change.extras.unused,
         imports: plan.carried.imports.contains_key(&change.address),
     });
-    let refreshes = plan.carried.refreshes.iter();
-    let refreshed = refreshes
-        .filter(|(it, _)| plan.expects.contains_key(*it) || plan.reads.contains_key(*it))
-        .map(|(address, it)| (address.clone(), it.record.digest_without_refresh()));
 
     Summary {
         format: Summary::FORMAT,
@@ -140,7 +136,8 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         changes: changes.collect(),
         reads: plan.reads.clone(),
         carried: plan.carried.addresses_only(),
-        refreshed: refreshed.collect(),
+        details: Some(plan.expectations().details),
+        refreshed: Default::default(),
         outputs: plan.outputs.changed.keys().cloned().collect(),
         policies: plan.policies.clone(),
         key: None,

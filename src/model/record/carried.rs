@@ -49,23 +49,6 @@ impl CarriedWrites {
         self.imports.remove(address);
         self.refreshes.remove(address);
     }
-
-    /// Returns true if only refreshes have changed a record since the plan refreshed it too. The
-    /// nightly check for drift gives such a record a new revision, although the plan knows of that
-    /// drift.
-    pub fn is_refreshed_again(&self, record: &Record) -> bool {
-        let own = self.refreshes.get(&record.addr);
-        own.is_some_and(|it| record.is_only_refreshed_since(&it.record.digest_without_refresh()))
-    }
-
-    /// Returns true if a record is one of the imports. An apply that failed may have written it.
-    pub fn is_import(&self, record: &Record) -> bool {
-        self.imports.get(&record.addr).is_some_and(|own| {
-            record.revision == own.revision
-                && record.extras.imported == own.extras.imported
-                && record.attributes == own.attributes
-        })
-    }
 }
 
 /// The result of one refresh.

@@ -82,7 +82,7 @@ fn plan() -> Plan {
         order: vec![address("ports.a"), address("deploy.a")],
         outputs: Default::default(),
         needs: BTreeMap::new(),
-        unused_answers: Vec::new(),
+        own_answers: Vec::new(),
         input_digests: Default::default(),
         evaluation: None,
         applied_changes: Vec::new(),

@@ -20,6 +20,10 @@ pub struct ObservedJobs {
     /// was none. Earlier releases have not saved it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub imported_tfstate: Option<String>,
+    /// A text that sorts before the ID of each apply that had not ended when the plan began.
+    /// Earlier releases have not saved it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_start: Option<String>,
     /// True if the mark was that of this job before anything else was read. No older job can have
     /// begun since.
     #[serde(skip)]

@@ -211,11 +211,9 @@ impl Plan {
         let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
         let needed = closure(chosen.clone(), &self.needs);
         let mut plan = self.clone();
-        let unused = plan
-            .changes
-            .iter()
-            .filter(|change| change.is_unused_answer());
-        plan.unused_answers = unused.cloned().collect();
+        let answers = plan.changes.iter();
+        let answers = answers.filter(|it| it.is_unused_answer() || it.extras.is_carried_answer);
+        plan.own_answers = answers.cloned().collect();
         for change in self.changes.iter().filter(|it| it.extras.applied.is_some()) {
             // Its apply skips the write of a mere refresh if the record is locked.
             if !change.is_mere_refresh() {

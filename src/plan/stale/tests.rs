@@ -55,7 +55,7 @@ fn plan() -> Plan {
         order: ["z", "b", "a", "same"].map(address).to_vec(),
         outputs: Default::default(),
         needs: BTreeMap::new(),
-        unused_answers: Vec::new(),
+        own_answers: Vec::new(),
         input_digests: Default::default(),
         evaluation: None,
         applied_changes: Vec::new(),

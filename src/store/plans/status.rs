@@ -4,9 +4,10 @@ use super::{AppliedChange, Baseline, Claim, Entry, ListedPlan, PlanProgress, Sum
 use crate::moves::{ExpectedRevisions, as_expected, as_planned};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_model::holder::lease_status;
-use pravo_model::{Address, LeaseStatus, Mode, Record, Revision, Time, TransactionId};
+use pravo_model::record::{Expectations, StaleRecord, new_user_text};
+use pravo_model::{Address, LeaseStatus, Record, Spelling, Time, TransactionId};
 use std::borrow::Cow;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 /// The status of a stored plan.
@@ -57,7 +58,44 @@ pub struct Stored {
     pub conflicts: Vec<Address>,
     /// The changes that still can.
     pub live: Vec<Address>,
+    /// The records that are not as the plan expects.
+    pub findings: RecordFindings,
     pub(super) version: Version,
+}
+
+/// The records that make a stored plan stale, or may do so.
+#[derive(Clone, Debug, Default)]
+pub struct RecordFindings {
+    /// Those that have changed.
+    pub changed: Vec<StaleRecord>,
+    /// A new user of each object that it destroys and that has one.
+    pub new_users: BTreeMap<Address, Address>,
+    /// The reads that another apply has updated. Only an evaluation tells if that matters.
+    pub updated: Vec<Address>,
+}
+
+impl RecordFindings {
+    fn of(expected: &Expectations, records: &Records) -> Self {
+        let current = |address: &Address| Some(&records.get(address)?.value);
+        let updated = expected.updated_reads(current).into_iter();
+
+        let mut new_users = expected.new_users(records.values().map(|it| &it.value));
+        new_users.retain(|used, _| records.contains_key(used));
+        Self {
+            changed: expected.conflicts(current),
+            new_users,
+            updated: updated.map(|it| it.addr.clone()).collect(),
+        }
+    }
+
+    /// Returns a line for each record that makes the plan stale.
+    pub fn causes(&self, spelling: &Spelling) -> Vec<String> {
+        let changed = self.changed.iter().map(|it| it.text(spelling));
+        let users = self.new_users.iter();
+        changed
+            .chain(users.map(|(used, by)| new_user_text(used, by, spelling)))
+            .collect()
+    }
 }
 
 impl Locker {
@@ -71,10 +109,11 @@ impl Locker {
             return Ok(plan);
         }
 
-        let expected = expected(summary, &plan.progress);
-        let addrs = Vec::from_iter(expected.keys().copied().cloned());
+        let expected = summary.expectations(&plan.progress);
+        let revisions = expected.revisions();
+        let addrs = Vec::from_iter(revisions.keys().copied().cloned());
         let mut records = self.state().listed_records(&addrs).await?;
-        if !deletes(summary).is_empty() || may_be_moved(&records, &expected) {
+        if !expected.details.destroys.is_empty() || may_be_moved(&records, &revisions) {
             records = self.state().records().await?;
         }
         self.compare(summary, plan, &Baseline::of(records)).await
@@ -112,17 +151,18 @@ impl Locker {
         baseline: &Baseline,
     ) -> Result<Stored, Error> {
         let mut records = Cow::Borrowed(baseline.records(self.state()).await?);
-        let expected = expected(summary, &plan.progress);
-        if may_be_moved(&records, &expected) {
-            as_expected(records.to_mut(), &expected);
+        let expected = summary.expectations(&plan.progress);
+        if may_be_moved(&records, &expected.revisions()) {
+            as_expected(records.to_mut(), &expected.revisions());
         }
         if !summary.carried.is_empty() {
             as_planned(records.to_mut(), &summary.carried);
         }
 
-        plan.split(summary, &records, &deletes_in_use(summary, &records));
+        plan.findings = RecordFindings::of(&expected, &records);
+        plan.split(summary, &records);
         if plan.status.is_open() {
-            plan.status = match self.why_all_is_stale(summary, &records, baseline).await? {
+            plan.status = match self.why_all_is_stale(summary, &plan, baseline).await? {
                 Some(reason) => PlanStatus::Stale(reason),
                 None => plan.by_changes(summary),
             };
@@ -177,17 +217,13 @@ impl Locker {
     async fn why_all_is_stale(
         &self,
         summary: &Summary,
-        records: &Records,
+        plan: &Stored,
         baseline: &Baseline,
     ) -> Result<Option<&'static str>, Error> {
         if self.state().lineage() != Some(&summary.lineage) {
             return Ok(Some("another lineage"));
         }
-        if summary
-            .reads
-            .iter()
-            .any(|(addr, expected)| has_moved(summary, records, addr, expected))
-        {
+        if plan.findings.changed.iter().any(|it| it.read_only) {
             return Ok(Some("a record moved"));
         }
         if summary.policies.is_empty() {
@@ -209,6 +245,7 @@ impl Stored {
             progress: progress.value,
             conflicts: Vec::new(),
             live: Vec::new(),
+            findings: RecordFindings::default(),
             version: progress.version,
         }
     }
@@ -238,7 +275,8 @@ impl Stored {
     }
 
     /// Sorts the changes that are not applied into conflicts and live ones.
-    fn split(&mut self, summary: &Summary, records: &Records, in_use: &BTreeSet<Address>) {
+    fn split(&mut self, summary: &Summary, records: &Records) {
+        let changed = BTreeSet::from_iter(self.findings.changed.iter().map(|it| &it.address));
         let PlanProgress {
             applied, claims, ..
         } = &self.progress;
@@ -251,21 +289,15 @@ impl Stored {
             {
                 needed_by.entry(need).or_default().push(&entry.addr);
             }
-            let expected = applied
-                .get(&entry.addr)
-                .map_or(&entry.expects, |done| &done.left);
+
             // An apply that still runs marks its changes when it ends.
             let record = records.get(&entry.addr).map(|stored| &stored.value);
             let is_running = claims
                 .iter()
                 .filter_map(|claim| claim.txn.as_ref())
                 .any(|txn| is_made_by(entry, record, txn));
-            let is_in_use = record.is_some() && in_use.contains(&entry.addr);
-            // An apply that failed may have made the import, and nothing else.
-            let is_imported =
-                entry.imports && record.is_some_and(|it| it.extras.imported.is_some());
-            let is_own_work = is_running || is_imported;
-            if is_in_use || has_moved(summary, records, &entry.addr, expected) && !is_own_work {
+            let is_in_use = self.findings.new_users.contains_key(&entry.addr);
+            if is_in_use || changed.contains(&entry.addr) && !is_running {
                 open.push(&entry.addr);
             }
         }
@@ -298,19 +330,6 @@ impl Stored {
     }
 }
 
-/// Returns the revision that a plan expects of each record, after the parts that are applied.
-fn expected<'a>(summary: &'a Summary, progress: &'a PlanProgress) -> ExpectedRevisions<'a> {
-    let mut expected = ExpectedRevisions::from_iter(&summary.reads);
-    expected.extend(summary.changes.iter().map(|it| (&it.addr, &it.expects)));
-    expected.extend(
-        progress
-            .applied
-            .iter()
-            .map(|(addr, done)| (addr, &done.left)),
-    );
-    expected
-}
-
 /// Returns true if a later plan may have moved one of the expected records.
 fn may_be_moved(records: &Records, expected: &ExpectedRevisions<'_>) -> bool {
     expected
@@ -321,46 +340,10 @@ fn may_be_moved(records: &Records, expected: &ExpectedRevisions<'_>) -> bool {
         })
 }
 
-fn deletes(summary: &Summary) -> BTreeSet<&Address> {
-    let deletes = summary.changes.iter().filter(|it| it.action == "delete");
-    deletes.map(|entry| &entry.addr).collect()
-}
-
-/// Returns the addresses that a plan deletes although a record outside of it depends on them.
-/// That record is newer than the plan, which would have changed it otherwise.
-fn deletes_in_use(summary: &Summary, records: &Records) -> BTreeSet<Address> {
-    let deletes = deletes(summary);
-    if deletes.is_empty() {
-        return BTreeSet::new();
-    }
-
-    let planned = BTreeSet::from_iter(summary.changes.iter().map(|entry| &entry.addr));
-
-    // The edges of a data source may be out of date.
-    let is_user = |record: &Record| record.mode == Mode::Managed && !planned.contains(&record.addr);
-    let users = records.values().filter(|kept| is_user(kept));
-    let used = users.flat_map(|user| &user.dependencies);
-    used.filter(|at| deletes.contains(at)).cloned().collect()
-}
-
-fn has_moved(summary: &Summary, records: &Records, addr: &Address, expected: &Revision) -> bool {
-    let Some(record) = records.get(addr) else {
-        return expected.count > 0;
-    };
-
-    let refreshed = summary.refreshed.get(addr);
-    !record.fits(expected) && !refreshed.is_some_and(|it| record.is_only_refreshed_since(it))
-}
-
 /// Returns true if the record shows that the transaction completed the change.
 fn is_made_by(entry: &Entry, record: Option<&Record>, txn: &TransactionId) -> bool {
     if matches!(entry.action.as_str(), "delete" | "forget") {
         return record.is_none();
     }
-    record.is_some_and(|record| {
-        let is_sound = !record.config_hash.is_empty()
-            && record.refreshed_at.is_some()
-            && record.extras.deposed.is_empty();
-        is_sound && record.txn.as_ref() == Some(txn)
-    })
+    record.is_some_and(|it| it.is_finished() && it.txn.as_ref() == Some(txn))
 }

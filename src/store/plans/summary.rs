@@ -2,7 +2,7 @@
 
 use super::Authors;
 use pravo_model::policy::PolicyChange;
-use pravo_model::record::CarriedWrites;
+use pravo_model::record::{CarriedWrites, Expectations, ExpectedDetails};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Revision, Time, json};
 use serde::{Deserialize, Serialize};
@@ -62,8 +62,11 @@ pub struct Summary {
     /// The moves that its apply makes first. The other fields have the addresses after them.
     #[serde(default, skip_serializing_if = "CarriedWrites::is_empty")]
     pub carried: CarriedWrites,
-    /// For each of those records that the plan has refreshed, the digest of what a refresh leaves
-    /// as it is. A later refresh of such a record is no conflict by itself.
+    /// What it expects of those records beside their revisions. Earlier releases wrote only the
+    /// next field, and marked their imports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub details: Option<ExpectedDetails>,
+    /// See [`ExpectedDetails::refreshed`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refreshed: BTreeMap<Address, String>,
     /// The names of the outputs that it changes.
@@ -138,6 +141,33 @@ impl Summary {
         self.outputs.is_empty()
             && self.policies.is_empty()
             && changes.all(|entry| progress.applied.contains_key(&entry.addr))
+    }
+
+    /// Returns what the plan expects of the records, after the parts that are applied.
+    pub fn expectations(&self, progress: &super::PlanProgress) -> Expectations {
+        let of_earlier_release = || {
+            let imports = self.changes.iter().filter(|it| it.imports);
+            ExpectedDetails {
+                imports: imports.map(|it| (it.addr.clone(), None)).collect(),
+                refreshed: self.refreshed.clone(),
+                ..ExpectedDetails::default()
+            }
+        };
+        let changes = self.changes.iter();
+        let mut expected = Expectations {
+            changes: changes
+                .map(|it| (it.addr.clone(), it.expects.clone()))
+                .collect(),
+            reads: self.reads.clone(),
+            details: self.details.clone().unwrap_or_else(of_earlier_release),
+        };
+
+        for entry in &self.changes {
+            if let Some(done) = progress.applied.get(&entry.addr) {
+                expected.note_applied(&entry.addr, &done.left);
+            }
+        }
+        expected
     }
 
     /// Returns true if both plans change a resource from the same revision, an output or a policy.

@@ -10,12 +10,10 @@ use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::{Address, Data, Mode, Record};
-use pravo_plan::normal::canonical;
-use pravo_plan::refreshed::{differing_arguments, rebase};
+use pravo_plan::refreshed::differing_arguments;
 use pravo_plan::{Action, Change, Reason};
 use pravo_provider::contract::check_result;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 impl ApplyRun<'_> {
     /// Gives each change of a refreshed record its new object. Returns those where that is not
@@ -31,7 +29,7 @@ impl ApplyRun<'_> {
             let Some(target) = task
                 .target
                 .as_ref()
-                .filter(|_| refreshed.contains(&task.address))
+                .filter(|it| refreshed.contains(&task.address) && it.change.mode == Mode::Managed)
             else {
                 continue;
             };
@@ -70,32 +68,8 @@ impl ApplyRun<'_> {
             return None;
         }
 
-        let mut state = (*target.planned_state).clone();
-        let mut after = change.after.clone();
-        if matches!(change.action, Action::Update | Action::NoOp) && !change.removed {
-            state.planned = Arc::new(canonical(
-                &change.schema,
-                rebase(&state.planned, old, &new)?,
-            ));
-            after = Some(Arc::clone(&state.planned));
-        }
-
         let private = record.extras.private.as_ref();
-        state.private = private.map(|it| it.bytes().into()).unwrap_or_default();
-        if change.action == Action::NoOp {
-            state.planned_private.clone_from(&state.private);
-        }
-        state.prior = Arc::new(new);
-
-        Some(ApplyTarget {
-            change: Arc::new(Change {
-                before: Some(Arc::clone(&state.prior)),
-                after,
-                ..change.clone()
-            }),
-            planned_state: Arc::new(state),
-            ..target.clone()
-        })
+        target.starting_from(new, private.map_or(&[], |it| it.bytes()))
     }
 
     /// Returns the refreshed resources for which a new plan would have another change.

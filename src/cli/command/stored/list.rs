@@ -9,6 +9,9 @@ use pravo_render::Spelling;
 use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
+/// The number of records that are named for one plan.
+const MAX_NAMED: usize = 5;
+
 /// Runs the command.
 pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<(), Failure> {
     let reviews = stored.list(all)?;
@@ -18,6 +21,7 @@ pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<
     let mut plans = Vec::new();
     for review in &reviews.found {
         text += &heading(stored.now(), review, context.spelling());
+        text += &records(review, context.spelling());
         text += &details(review);
         if let Some([reason, ..]) = review.differences.as_deref()
             && review.status != PlanStatus::PartlyStale
@@ -70,6 +74,26 @@ fn heading(now: Time, review: &Review, spelling: &Spelling) -> String {
     let author = one_line(&review.author);
     let age = ago(now, review.created);
     format!("{id}  {status}  {author}  {age}  +{add} ~{change} -{destroy}  {remark}\n")
+}
+
+/// Returns the lines on the records that make a plan stale, or may do so.
+fn records(review: &Review, spelling: &Spelling) -> String {
+    let updated = review.updated_reads();
+    let lines = match review.status {
+        PlanStatus::Stale(_) => review.causes(spelling),
+        status if status.is_open() && !updated.is_empty() => vec![format!(
+            "may be stale: it reads {}, which another apply has updated",
+            spelling.few(updated, MAX_NAMED)
+        )],
+        _ => Vec::new(),
+    };
+
+    let shown = lines.iter().take(MAX_NAMED);
+    let mut text = String::from_iter(shown.map(|it| format!("  {}\n", one_line(it))));
+    if lines.len() > MAX_NAMED {
+        text += &format!("  and {} more\n", lines.len() - MAX_NAMED);
+    }
+    text
 }
 
 /// Returns the indented lines below the heading of a plan, without those on the checkout.

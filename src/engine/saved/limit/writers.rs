@@ -5,11 +5,12 @@
 
 use crate::error::Error;
 use crate::plan::Planned;
+use pravo_model::record::StaleRecord;
 use pravo_model::{
     Action, Address, Mode, Status, Time, Transaction, TransactionId, TransactionKind,
 };
 use pravo_plan::Plan;
-use pravo_plan::stale::{StaleRecord, stale};
+use pravo_plan::stale::stale;
 use pravo_store::{Records, moves};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

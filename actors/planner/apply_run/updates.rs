@@ -1,0 +1,184 @@
+//! Reads again, under the locks, the objects to be updated that others may have edited.
+//!
+//! The plan of a deployment holds its variables. If another job has set one as a resource of its
+//! own, the provider would write the old list back. No lock helps, because the two jobs need not
+//! overlap, and no table knows every such parent.
+
+use super::ApplyRun;
+use crate::evaluator::rounds::{DigestScope, FindOtherNodes};
+use crate::graph::plan_scope::PlanScope;
+use crate::node::apply::ApplyTarget;
+use crate::node::recheck::{differing_since_plan, plan_from, read_again};
+use crate::planner::context::RunContext;
+use crate::run::RunError;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use pravo_model::{Address, Status, TransactionId, TransactionKind};
+use pravo_plan::{Action, Change, EvaluationDigests};
+use pravo_provider::contract::check_result;
+use pravo_store::{Records, State};
+use std::sync::Arc;
+
+/// With more new entries in the log than this, reading them would cost more than it can save.
+const MAX_ENTRIES_READ: usize = 4;
+
+/// An object that has other arguments than the plan has read.
+struct Edited {
+    address: Address,
+    difference: String,
+    /// True if the same change is planned for it now.
+    is_planned_alike: bool,
+}
+
+impl<'a> ApplyRun<'a> {
+    /// Returns a future that tells if another apply may have changed an object since the plan
+    /// began. Only a plan with an update asks.
+    pub(super) fn find_later_apply(&self) -> impl Future<Output = bool> + use<'a> {
+        let has_update = self.changes().any(|it| it.action == Action::Update);
+        let (start, own) = (self.plan.seen.log_start.clone(), self.txn.clone());
+        let state = self.context.locker.state();
+
+        async move {
+            match start {
+                Some(start) if has_update => has_other_apply(state, &start, &own).await,
+                _ => has_update,
+            }
+        }
+    }
+
+    /// Lets each update start from its object as it is now, if the plan was overtaken or a family
+    /// lists its type. Fails unless that leaves all changes as they were reviewed.
+    pub(super) async fn read_updates_again(
+        &mut self,
+        is_overtaken: bool,
+        stored: &Records,
+    ) -> Result<(), RunError> {
+        let context = self.context;
+        let graph = &context.graph;
+        let is_due = |it: &Change| {
+            it.action == Action::Update && (is_overtaken || graph.families.lists(&it.type_name))
+        };
+
+        let targets = self.tasks.iter_mut().filter_map(|it| it.target.as_mut());
+        let reads = stream::iter(targets.filter(|it| is_due(&it.change)));
+        let found: Vec<_> = reads
+            .map(|it| update_target(context, it))
+            .buffered(context.parallelism)
+            .try_collect()
+            .await?;
+        let edited = Vec::from_iter(found.into_iter().flatten());
+        if edited.is_empty() {
+            return Ok(());
+        }
+
+        let is_each_alike = edited.iter().all(|it| it.is_planned_alike);
+        if is_each_alike && self.publish_edited(&edited).await? {
+            return Ok(());
+        }
+
+        // The next plan has to read them, however young their records are.
+        let moves = &self.plan.carried.moves;
+        let record_of = |it: &Edited| {
+            let former = || stored.get(moves.get(&it.address)?);
+            stored.get(&it.address).or_else(former).cloned()
+        };
+        self.mark_all_for_refresh(edited.iter().filter_map(record_of).collect())
+            .await;
+
+        let causes = edited
+            .iter()
+            .filter(|it| is_each_alike || !it.is_planned_alike);
+        let reasons = causes.map(|it| format!("{}: {}", graph.spell(&it.address), it.difference));
+        Err(RunError::stale(
+            self.is_saved,
+            &Vec::from_iter(reasons),
+            &graph.spelling.command_hints,
+        ))
+    }
+
+    /// Shows the new objects to their readers. Returns true if no other part of the plan changes.
+    async fn publish_edited(&self, edited: &[Edited]) -> Result<bool, RunError> {
+        let graph = &self.context.graph;
+        let addresses = edited.iter().map(|it| &it.address);
+        let mut scope = PlanScope::of(graph, &self.plan, self.changes());
+        scope.drop_outputs_of(graph, &self.later);
+        scope.keep_reached(graph, addresses.clone());
+        let before = self.digests_of(&scope).await?;
+
+        let is_edited = |change: &&Change| addresses.clone().any(|it| *it == change.address);
+        let changes = self.changes().filter(is_edited);
+        self.publish_planned(changes.filter_map(|it| Some((it, Arc::clone(it.after.as_ref()?)))))
+            .await?;
+
+        let has_other_nodes = graph.has_answers
+            && graph.conventions.carries_writes
+            && !self
+                .context
+                .evaluator
+                .ask(FindOtherNodes)
+                .await??
+                .is_empty();
+        Ok(!has_other_nodes && self.digests_of(&scope).await? == before)
+    }
+
+    async fn digests_of(&self, scope: &PlanScope) -> Result<EvaluationDigests, RunError> {
+        self.call_functions(scope).await?;
+        let question = DigestScope(scope.clone(), Vec::new());
+        self.context.evaluator.ask(question).await
+    }
+}
+
+/// Reads the object of an update. If it was edited and gets the same change, that starts from it.
+async fn update_target(
+    context: &RunContext,
+    target: &mut ApplyTarget,
+) -> Result<Option<Edited>, RunError> {
+    let address = target.change.address.clone();
+    let Some(index) = context.graph.index(&address) else {
+        return Ok(None);
+    };
+
+    // A provider that only this apply configures is asked in the step.
+    let prior = target.prior();
+    let Some(found) = read_again(&context.nodes, index, &prior).await? else {
+        target.is_read_due = true;
+        return Ok(None);
+    };
+    let Some(difference) = differing_since_plan(&target.change.schema, &prior.data, &found.data)
+    else {
+        return Ok(None);
+    };
+
+    let mut is_planned_alike = false;
+    if !found.data.is_null()
+        && let Some(rebased) = target.starting_from(found.data.clone(), &found.private)
+        && let Some(now) = plan_from(&context.nodes, index, &found).await?
+    {
+        let contract = context.graph.nodes[index].typed.contract();
+        let violations = check_result(contract, &rebased.planned_state.planned, &now.planned);
+        is_planned_alike = now.action == Action::Update && violations.is_empty();
+        *target = rebased;
+    }
+    Ok(Some(Edited {
+        address,
+        difference,
+        is_planned_alike,
+    }))
+}
+
+/// Returns false only if the log shows that no other apply has begun its work since `start`.
+async fn has_other_apply(state: &State, start: &str, own: &TransactionId) -> bool {
+    let Ok(mut ids) = state.transaction_ids_after(start).await else {
+        return true;
+    };
+    ids.retain(|it| *it != own.to_string());
+    if ids.len() > MAX_ENTRIES_READ {
+        return true;
+    }
+
+    let entries = state.some_transactions(&ids).await;
+    let may_change_objects = entries.found.iter().any(|it| {
+        matches!(it.kind, TransactionKind::Apply | TransactionKind::Destroy)
+            && it.status != Status::Rejected
+    });
+    may_change_objects || !entries.unreadable.is_empty()
+}
