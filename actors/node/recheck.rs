@@ -48,6 +48,23 @@ pub(crate) async fn plan_from(
     .await
 }
 
+/// Reads a data source. Returns `None` if its configuration or that of its provider is not known.
+pub(crate) async fn look_up_again(
+    context: &NodeContext,
+    index: usize,
+) -> Result<Option<Data>, RunError> {
+    let config = config_of(context, index).await?;
+    if !config.is_wholly_known() {
+        return Ok(None);
+    }
+
+    with_client(context, &context.graph.nodes[index], async |client| {
+        let (answer, _) = client.look_up(&config).await?;
+        Ok(answer)
+    })
+    .await
+}
+
 async fn config_of(context: &NodeContext, index: usize) -> Result<Data, RunError> {
     context
         .ephemerals

@@ -206,6 +206,8 @@ async fn apply_part(
         plan,
         unused,
         is_saved,
+        later_answers: BTreeMap::new(),
+        applied_by_others: BTreeMap::new(),
         later,
         is_last,
         txn,
@@ -242,6 +244,10 @@ struct ApplyRun<'a> {
     unused: BTreeMap<Address, Revision>,
     /// True if the plan was saved, in a file or in the state.
     is_saved: bool,
+    /// The answers of data sources that take the place of those in a saved plan.
+    later_answers: BTreeMap<Address, Arc<pravo_model::Data>>,
+    /// The resources that others have applied since a saved plan, each with true if it uses that.
+    applied_by_others: BTreeMap<Address, bool>,
     /// The nodes whose changes wait for a later apply.
     later: Vec<Address>,
     /// True if no other part of the plan follows, and no job is awaited.

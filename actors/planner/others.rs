@@ -186,7 +186,13 @@ pub(super) fn announce_wait_for(context: &RunContext, lock: &Lock) {
 }
 
 fn announce_wait(context: &RunContext, apply: &RunningApply) {
-    let message = format!("Waiting for {}.", at_work(apply, &context.graph.spelling));
+    let graph = &context.graph;
+    let family = apply.families.first().filter(|_| apply.nodes.is_empty());
+    let advice = family.and_then(|it| graph.families.advice_for(it));
+
+    let mut message = format!("Waiting for {}", at_work(apply, &graph.spelling));
+    message.extend(advice.map(|it| format!("; {it}")));
+    message.push('.');
     context.progress.emit(Event::Waiting { message });
 }
 

@@ -50,6 +50,17 @@ impl LockFamilies {
         !self.listing(type_name).is_empty()
     }
 
+    /// Returns advice for a job that waits for this lock, if it stands for a whole provider.
+    pub fn advice_for(&self, lock: &Address) -> Option<String> {
+        let name = lock.name();
+        let is_listed =
+            self.configured.contains_key(&*name) || FAMILIES.iter().any(|it| it.0 == &*name);
+        (lock.is_family() && !is_listed).then(|| {
+            "all types of that provider take turns, unless the setting lock_families lists them"
+                .to_owned()
+        })
+    }
+
     /// Returns the names of the families that list a type.
     fn listing(&self, type_name: &str) -> Vec<&str> {
         let mut names = Vec::new();

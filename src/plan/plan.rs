@@ -434,7 +434,7 @@ impl Plan {
         let mut revisions = BTreeMap::new();
         for change in self.changes.extract_if(.., |change| change.extras.unused) {
             let expected = self.expects.remove_entry(&change.address);
-            if change.is_unused_answer() {
+            if change.is_unused_answer() && !change.extras.is_carried_answer {
                 self.reads.extend(expected.clone());
             }
             revisions.extend(expected);

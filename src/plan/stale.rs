@@ -25,12 +25,20 @@ impl Plan {
         };
 
         let details = &mut expected.details;
+        let answers = self
+            .own_answers
+            .iter()
+            .filter(|it| it.extras.is_carried_answer);
+        details.answers = answers.map(|it| it.address.clone()).collect();
         for change in changes {
             let address = &change.address;
 
             // If a change depends on a mere refresh, that record is among the reads too.
             if change.is_mere_refresh() {
                 expected.changes.remove(address);
+            }
+            if change.extras.is_carried_answer {
+                details.answers.insert(address.clone());
             }
             if let Some(home) = change.moved_from() {
                 details.homes.insert(address.clone(), home.clone());

@@ -82,7 +82,11 @@ impl ApplyRun<'_> {
                 &[refusal.text(spelling)],
                 &self.context.graph.spelling.command_hints,
             ),
-            _ => RunError::rejected("apply", &refusal, spelling),
+            LockError::Held { ref lock, .. } => {
+                let advice = context.graph.families.advice_for(&lock.addr);
+                RunError::rejected_with("apply", &refusal, spelling, advice.as_deref())
+            }
+            LockError::State(_) => RunError::rejected("apply", &refusal, spelling),
         })?;
         let count = self.tasks.len();
         context.progress.emit(Event::LocksAcquired { count });

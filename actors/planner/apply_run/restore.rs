@@ -32,7 +32,13 @@ impl ApplyRun<'_> {
 
         let changes = self.changes().chain(&self.plan.own_answers);
         self.publish_planned(changes.filter_map(|it| Some((it, it.after.clone()?))))
-            .await
+            .await?;
+
+        let later = self.later_answers.iter().filter_map(|(address, answer)| {
+            let value = PublishedValue::of(Arc::clone(answer), false);
+            Some((context.graph.index(address)?, value))
+        });
+        context.evaluator.ask(Restore(later.collect())).await
     }
 
     /// Lets the readers of some changes see these objects.

@@ -12,11 +12,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 impl ApplyRun<'_> {
     /// Checks the conditions of a Terraform folder again, now that all values are known.
     pub(super) async fn check_conditions(&self) -> Result<(), RunError> {
-        let is_left_out = |node: &Address| self.plan.postponed.left_out.binary_search(node).is_ok();
-        let Some(nodes) = self.context.graph.checked_nodes(
-            self.unapplied().chain(&self.plan.postponed.held),
-            is_left_out,
-        ) else {
+        let Some(nodes) = self.nodes_with_conditions(self.unapplied()) else {
             return Ok(());
         };
         for diagnostic in self.context.evaluator.ask(CheckConditions(nodes)).await?? {
@@ -26,6 +22,25 @@ impl ApplyRun<'_> {
             });
         }
         Ok(())
+    }
+
+    /// Returns the nodes whose conditions concern this apply. The others wait for an `unapplied`
+    /// change, or belong to another text.
+    pub(super) fn nodes_with_conditions<'b>(
+        &'b self,
+        unapplied: impl Iterator<Item = &'b Address>,
+    ) -> Option<Vec<usize>> {
+        let postponed = &self.plan.postponed;
+        let is_left_out = |node: &Address| postponed.left_out.binary_search(node).is_ok();
+        let unrelated = self
+            .applied_by_others
+            .iter()
+            .filter(|(_, is_used)| !**is_used);
+
+        let behind = unapplied
+            .chain(&postponed.held)
+            .chain(unrelated.map(|it| it.0));
+        self.context.graph.checked_nodes(behind, is_left_out)
     }
 
     /// Compares the state after a successful apply with a plain evaluation. Warns of differences,
@@ -57,7 +72,8 @@ impl ApplyRun<'_> {
             .await??;
         // Other applies may have run since a saved plan was made.
         let is_of_others = |(address, _): &mut (Address, VerifyMismatch)| {
-            self.is_saved && graph.index(address).is_some_and(|index| !reached[index])
+            let is_unreached = graph.index(address).is_some_and(|index| !reached[index]);
+            self.is_saved && is_unreached || self.applied_by_others.contains_key(address)
         };
         let outdated = Vec::from_iter(opinion.objections.extract_if(.., is_of_others));
         let mut warnings = Vec::new();
@@ -168,7 +184,15 @@ impl ApplyRun<'_> {
             let hash = written.get(self.context.graph.graph.address(index));
             (index, hash.map(|hash| (*hash).clone()))
         };
-        let indexes = (0..checked.len()).filter(|index| checked[*index]);
+
+        // In a folder, the record of a data source may be that of another job.
+        let graph = &self.context.graph;
+        let is_shared = |index: usize| {
+            graph.conventions.carries_writes
+                && graph.nodes[index].decl.mode == pravo_model::Mode::Data
+                && !written.contains_key(graph.graph.address(index))
+        };
+        let indexes = (0..checked.len()).filter(|it| checked[*it] && !is_shared(*it));
         Ok(ResultsToVerify {
             absent: Vec::new(),
             hashes: indexes.map(claim).collect(),

@@ -71,7 +71,13 @@ impl<'a> ApplyRun<'a> {
         }
 
         let is_each_alike = edited.iter().all(|it| it.is_planned_alike);
-        if is_each_alike && self.publish_edited(&edited).await? {
+        let holds = is_each_alike && self.publish_edited(&edited).await?;
+        let checked = if holds {
+            self.refuse_failed_conditions().await
+        } else {
+            Ok(())
+        };
+        if holds && checked.is_ok() {
             return Ok(());
         }
 
@@ -83,6 +89,7 @@ impl<'a> ApplyRun<'a> {
         };
         self.mark_all_for_refresh(edited.iter().filter_map(record_of).collect())
             .await;
+        checked?;
 
         let causes = edited
             .iter()
@@ -117,7 +124,10 @@ impl<'a> ApplyRun<'a> {
                 .ask(FindOtherNodes)
                 .await??
                 .is_empty();
-        Ok(!has_other_nodes && self.digests_of(&scope).await? == before)
+        let failed = self
+            .failed_conditions(&addresses.cloned().collect())
+            .await?;
+        Ok(!has_other_nodes && failed.is_empty() && self.digests_of(&scope).await? == before)
     }
 
     async fn digests_of(&self, scope: &PlanScope) -> Result<EvaluationDigests, RunError> {

@@ -10,8 +10,9 @@
 //! be evaluated or asked counts as changed. All of this happens under the locks, before any write.
 //!
 //! Read next: `plan_run/digests.rs` for what a plan keeps, `inputs.rs` for the records that
-//! differ, and `rebase.rs` for the plan's own objects.
+//! differ, `answers.rs` for data sources, and `rebase.rs` for the plan's own objects.
 
+mod answers;
 mod earlier;
 mod inputs;
 mod rebase;
@@ -35,6 +36,8 @@ use std::sync::Arc;
 #[derive(Default)]
 struct Differences {
     nodes: BTreeSet<Address>,
+    /// The nodes that have another configuration.
+    configs: Vec<Address>,
     /// The paths of the loops that have other instances.
     loops: Vec<String>,
     providers: Vec<String>,
@@ -55,12 +58,29 @@ impl ApplyRun<'_> {
         let mut scope = PlanScope::of(&graph, &self.plan, self.changes());
         scope.drop_outputs_of(&graph, &self.later);
 
-        self.refuse_reversed_edges(&records)?;
-        let refreshed = self.find_refreshed(&scope, &records);
+        let expected = self.expectations();
+        let updated = expected.updated_reads(|it| Some(&records.get(it)?.value));
+        self.refuse_reversed_edges(&updated, &records)?;
+        self.note_work_of_others(&scope, &records);
+
+        let mut refreshed = self.find_refreshed(&scope, &records);
+        self.take_recorded_answers(&refreshed, &records);
+        let read_again = self.read_answers_again(&scope, &updated, &records).await?;
+        refreshed.extend(read_again.iter().cloned());
+
         if !refreshed.is_empty() {
             scope.keep_reached(&graph, refreshed.iter());
-            let differences = self.find_differences(scope, &refreshed, &records).await?;
-            self.refuse_differences(&refreshed, differences)?;
+            let mut found = self.find_differences(scope, &refreshed, &records).await?;
+            self.excuse(&mut found, &refreshed, &read_again, &updated, &records);
+
+            // Only a configuration that is as planned is worth a question to its provider.
+            if found.is_empty() {
+                found.nodes = self.planned_otherwise(&refreshed, &records).await?;
+                found
+                    .nodes
+                    .extend(self.failed_conditions(&refreshed).await?);
+            }
+            self.refuse_differences(&refreshed, found)?;
         }
         self.restore(&records).await?;
         self.refuse_failed_conditions().await
@@ -68,11 +88,8 @@ impl ApplyRun<'_> {
 
     /// Fails if a condition of a folder no longer holds with the planned values. The apply would
     /// otherwise find that only after its changes.
-    async fn refuse_failed_conditions(&self) -> Result<(), RunError> {
-        let graph = &self.context.graph;
-        let postponed = &self.plan.postponed;
-        let is_left_out = |node: &Address| postponed.left_out.binary_search(node).is_ok();
-        let nodes = graph.checked_nodes(self.later.iter().chain(&postponed.held), is_left_out);
+    pub(super) async fn refuse_failed_conditions(&self) -> Result<(), RunError> {
+        let nodes = self.nodes_with_conditions(self.later.iter());
         let Some(nodes) = nodes.filter(|_| !self.plan.is_destroy()) else {
             return Ok(());
         };
@@ -81,11 +98,11 @@ impl ApplyRun<'_> {
             return Ok(());
         };
         let errors = RunError::from(errors).diagnostics.into_iter();
-        let reasons = errors.map(|it| format!("with the values recorded since, {}", it.summary));
+        let reasons = errors.map(|it| format!("with the values as they are now, {}", it.summary));
         Err(RunError::stale(
-            true,
+            self.is_saved,
             &Vec::from_iter(reasons),
-            &graph.spelling.command_hints,
+            &self.context.graph.spelling.command_hints,
         ))
     }
 
@@ -104,7 +121,6 @@ impl ApplyRun<'_> {
         self.restore(records).await?;
         self.hide_results_of_earlier_parts(refreshed, records)
             .await?;
-        self.publish_later_answers(refreshed, records).await?;
         self.call_functions(&scope).await?;
 
         // The graph is made of the values from before the locks, and of those that the plan brings.
@@ -118,21 +134,11 @@ impl ApplyRun<'_> {
             .nodes
             .extend(self.other_commands(&scope, refreshed).await?);
         match &self.plan.evaluation {
-            Some(planned) => {
-                let other = self.compare_digests(planned, scope, &mut found).await?;
-                let other = self.unexplained(other, refreshed, records).await?;
-                found.nodes.extend(other);
-            }
+            Some(planned) => self.compare_digests(planned, scope, &mut found).await?,
             None => {
                 self.compare_without_digests(&scope, records, &mut found)
                     .await?
             }
-        }
-
-        // Only a configuration that is as planned is worth a question to its provider.
-        if found.is_empty() {
-            found.nodes = self.planned_otherwise(refreshed, records).await?;
-            found.nodes.extend(self.failed_conditions(refreshed).await?);
         }
         Ok(found)
     }
@@ -156,7 +162,9 @@ impl ApplyRun<'_> {
         refreshed: &BTreeSet<Address>,
         records: &RecordIndex,
     ) -> Result<(), RunError> {
-        let objects = self.plan.applied_changes.iter().filter_map(|change| {
+        let applied = self.plan.applied_changes.iter();
+        let applied = applied.filter(|it| !self.later_answers.contains_key(&it.address));
+        let objects = applied.filter_map(|change| {
             let planned = change.after.clone()?;
             let record = records
                 .get(&change.address)
@@ -194,13 +202,12 @@ impl ApplyRun<'_> {
         Ok(())
     }
 
-    /// Returns the nodes with another configuration, and adds all else that differs to `found`.
     async fn compare_digests(
         &self,
         planned: &EvaluationDigests,
         scope: PlanScope,
         found: &mut Differences,
-    ) -> Result<Vec<Address>, RunError> {
+    ) -> Result<(), RunError> {
         let graph = &self.context.graph;
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let paths = named.flat_map(|it| crate::graph::undecided::prefixes(it.as_str()));
@@ -221,7 +228,8 @@ impl ApplyRun<'_> {
         found.loops = unproven(loops, &planned.instances, &now.instances);
         found.providers = unproven(scope.providers.clone(), &planned.providers, &now.providers);
         found.outputs = unproven(outputs, &planned.outputs, &now.outputs);
-        Ok(unproven(nodes, &planned.configs, &now.configs))
+        found.configs = unproven(nodes, &planned.configs, &now.configs);
+        Ok(())
     }
 
     /// Returns the changes whose provisioners would run other commands than the plan shows.
@@ -270,7 +278,7 @@ impl ApplyRun<'_> {
     }
 
     /// Returns the refreshed resources whose new values a postcondition does not allow.
-    async fn failed_conditions(
+    pub(super) async fn failed_conditions(
         &self,
         refreshed: &BTreeSet<Address>,
     ) -> Result<Vec<Address>, RunError> {
@@ -318,7 +326,7 @@ impl ApplyRun<'_> {
             .iter()
             .map(|it| format!("the provider {}", spelling.provider(it)));
         let outputs = found.outputs.iter().map(|it| format!("the output {it}"));
-        let mut names = spelling.all(&found.nodes);
+        let mut names = spelling.all(&(&found.nodes | &BTreeSet::from_iter(found.configs)));
         names.extend(loops.chain(providers).chain(outputs));
 
         let reason = format!(
@@ -334,6 +342,7 @@ impl ApplyRun<'_> {
 impl Differences {
     fn is_empty(&self) -> bool {
         self.nodes.is_empty()
+            && self.configs.is_empty()
             && self.loops.is_empty()
             && self.providers.is_empty()
             && self.outputs.is_empty()

@@ -34,6 +34,8 @@ pub struct ExpectedDetails {
     pub refreshed: BTreeMap<Address, String>,
     /// The [`Record::identity_digest`] of each read that the apply can judge by its values.
     pub identities: BTreeMap<Address, String>,
+    /// The data sources whose answers the plan carries. It expects nothing of their records.
+    pub answers: BTreeSet<Address>,
     /// The objects that the plan destroys.
     pub destroys: BTreeMap<Address, ExpectedDestroy>,
     /// The nodes whose recorded edges the plan does not bring up to date.
@@ -137,7 +139,11 @@ impl Expectations {
                 read_only,
             })
         };
-        changes.chain(reads).filter_map(conflict).collect()
+        changes
+            .chain(reads)
+            .filter(|((address, _), _)| !self.details.answers.contains(*address))
+            .filter_map(conflict)
+            .collect()
     }
 
     /// Returns the reads that another apply has updated. They are no conflicts, but the plan holds

@@ -78,16 +78,21 @@ fn a_move_needs_no_family_and_that_of_a_killed_apply_is_taken_over() {
 
 #[test]
 fn only_an_object_of_a_listed_type_is_read_again_before_its_update() {
-    for (setting, code, reads, deeds) in [("", 0, 0, 1), (FAMILY, 3, 1, 0)] {
+    // The provider keeps a `mode` that the text does not set, and would remove such a `note`.
+    for (setting, edited, code, reads, deeds) in [
+        ("", "note", 0, 0, 1),
+        (FAMILY, "note", 3, 1, 0),
+        (FAMILY, "mode", 0, 1, 1),
+    ] {
         let mut estate = folder_with(setting, &thing("group", "size = 1"));
         estate.apply();
         write(&estate, &thing("group", "size = 2"));
         estate.ends(0, "plan -out=next");
 
         estate.forget();
-        estate.rules = json!([{"call": "read", "set": {"mode": "one more policy"}}]);
+        estate.rules = json!([{"call": "read", "set": {edited: "one more policy"}}]);
         let printed = estate.ends(code, "apply next");
-        assert_eq!(printed.contains("has changed in mode"), code == 3);
+        assert_eq!(printed.contains("has changed in note"), code == 3);
         assert_eq!(estate.asked("read").len(), reads);
         assert_eq!(estate.deeds().len(), deeds);
         assert_unlocked(&estate);
@@ -113,4 +118,38 @@ fn a_job_in_cue_that_waits_for_a_family_writes_nothing_meanwhile() {
 
     estate.world.write("go", "");
     assert_eq!([ended(first).0, ended(second).0], [0, 0]);
+}
+
+#[test]
+fn a_family_is_released_with_its_last_change() {
+    let member = |name: &str| format!(r#"resource "terraform_data" "{name}" {{}};"#);
+    let text = member("first") + &member("second");
+    let slow = thing("a", "depends_on = [terraform_data.first]");
+    let mut estate = folder_with(
+        r#"lock_families = { data = ["terraform_data"] }"#,
+        &(text + &slow),
+    );
+    let first = hanging(&mut estate, "apply -auto-approve -target=test_thing.a");
+
+    estate.ends(
+        0,
+        "apply -auto-approve -target=terraform_data.second -lock-timeout=0s",
+    );
+
+    estate.world.write("go", "");
+    assert_eq!(ended(first).0, 0);
+    assert_unlocked(&estate);
+}
+
+#[test]
+fn the_wait_for_a_whole_provider_names_the_setting() {
+    let families =
+        pravo_model::LockFamilies::new([("groups".to_owned(), vec!["x_*".to_owned()])].into());
+    let locks = families.locks_for(["x_group"]);
+    let advice = Vec::from_iter(locks.iter().map(|it| families.advice_for(it)));
+
+    assert!(
+        matches!(&advice[..], [None, Some(it)] if it.contains("lock_families")),
+        "{advice:?}"
+    );
 }

@@ -1,15 +1,12 @@
 //! Finds the records that a saved plan has to be evaluated with again, and tells which of their
 //! effects are no concern of the plan.
 
-use super::ApplyRun;
-use crate::evaluator::EvaluateConfig;
+use super::{ApplyRun, Differences};
 use crate::graph::plan_scope::{PlanScope, is_covered_by_revision};
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::record::new_user_text;
-use pravo_model::{Address, Mode, Record, Time, hash};
-use pravo_plan::Change;
-use pravo_plan::normal::without_write_only;
+use pravo_model::{Address, Mode, Record, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl ApplyRun<'_> {
@@ -23,7 +20,6 @@ impl ApplyRun<'_> {
         let planned_at = Time::parse(&plan.header.created).ok();
         let applied = BTreeMap::from_iter(plan.applied_changes.iter().map(|it| (&it.address, it)));
         let answers = BTreeMap::from_iter(self.carried_answers().map(|it| (&it.address, it)));
-        let destroys = self.changes().any(Change::destroys_object);
 
         let may_differ = |address: &&Address| {
             let digest = plan.input_digests.get(*address);
@@ -34,23 +30,19 @@ impl ApplyRun<'_> {
                 return false;
             }
 
-            // Each job may get another answer, so a plan keeps its own. Only one that destroys
-            // something has to hold with a later answer too.
+            // The plan has an answer of its own, so only a later one counts.
             if let Some(own) = answers.get(*address) {
                 let is_later = !digest.is_some_and(|it| record.has_object_digest(it));
-                return destroys
-                    && is_later
-                    && self.object_of(record).as_ref() != own.after.as_deref();
+                return is_later && self.object_of(record).as_ref() != own.after.as_deref();
             }
 
             // An earlier part has written this record, so its digest is of no use.
             if let Some(change) = applied.get(*address) {
-                return match record.mode {
-                    Mode::Managed => record.refreshed_at > record.applied_at.max(planned_at),
-                    Mode::Data => {
-                        record.updated_at > planned_at && record.txn != change.extras.applied
-                    }
-                };
+                let is_rewritten =
+                    record.updated_at > planned_at && record.txn != change.extras.applied;
+                let is_refreshed = record.mode == Mode::Managed
+                    && record.refreshed_at > record.applied_at.max(planned_at);
+                return is_rewritten || is_refreshed;
             }
 
             let carried = plan.carried.refreshes.get(*address);
@@ -70,30 +62,30 @@ impl ApplyRun<'_> {
         inputs.into_iter().filter(may_differ).cloned().collect()
     }
 
-    fn carried_answers(&self) -> impl Iterator<Item = &Change> {
-        let answers = self.plan.own_answers.iter();
-        answers.filter(|it| it.extras.is_carried_answer)
-    }
+    /// Notes the resources that others have applied since the plan, and whether it uses them.
+    pub(super) fn note_work_of_others(&mut self, scope: &PlanScope, records: &RecordIndex) {
+        let planned_at = Time::parse(&self.plan.header.created).ok();
+        let parts = self.plan.applied_changes.iter();
+        let own = BTreeSet::from_iter(parts.filter_map(|it| it.extras.applied.as_ref()));
+        let inputs = BTreeSet::from_iter(scope.inputs(&self.context.graph));
 
-    /// Lets readers see the recorded answer of each `refreshed` data source in place of the plan's.
-    pub(super) async fn publish_later_answers(
-        &self,
-        refreshed: &BTreeSet<Address>,
-        records: &RecordIndex,
-    ) -> Result<(), RunError> {
-        let later = self.carried_answers().filter_map(|change| {
-            let record = records.get(refreshed.get(&change.address)?)?;
-            Some((change, self.object_of(record)?.into()))
+        let theirs = records.indexed().map(|(_, it)| it).filter(|it| {
+            it.applied_at > planned_at && !it.txn.as_ref().is_some_and(|txn| own.contains(txn))
         });
-        self.publish_planned(later).await
+        self.applied_by_others = theirs
+            .map(|it| (it.addr.clone(), inputs.contains(&it.addr)))
+            .collect();
     }
 
     /// Fails if another apply has made a resource that the plan reads use one that depends on it
     /// here. The records would then have a cycle.
-    pub(super) fn refuse_reversed_edges(&self, records: &RecordIndex) -> Result<(), RunError> {
+    pub(super) fn refuse_reversed_edges(
+        &self,
+        updated: &[&Record],
+        records: &RecordIndex,
+    ) -> Result<(), RunError> {
         let graph = &self.context.graph;
-        let expected = self.expectations();
-        let mut updated = expected.updated_reads(|it| Some(&records.get(it)?.value));
+        let mut updated = updated.to_vec();
         updated.retain(|record| {
             let index = graph.index(&record.addr);
             index.is_some_and(|it| *graph.nodes[it].dependencies != *record.dependencies)
@@ -121,54 +113,52 @@ impl ApplyRun<'_> {
         ))
     }
 
-    /// Takes some nodes that have another configuration than in the plan, and returns those where
-    /// that matters.
-    pub(super) async fn unexplained(
+    /// Drops the differences of a folder that are no concern of the plan.
+    pub(super) fn excuse(
         &self,
-        nodes: Vec<Address>,
+        found: &mut Differences,
         refreshed: &BTreeSet<Address>,
+        read_again: &[Address],
+        updated: &[&Record],
         records: &RecordIndex,
-    ) -> Result<Vec<Address>, RunError> {
+    ) {
         let graph = &self.context.graph;
         if !graph.conventions.carries_writes {
-            return Ok(nodes);
+            return;
         }
+        let is_data = |index: usize| graph.nodes[index].decl.mode == Mode::Data;
 
+        // One recorded answer may lead to the next, and both may be of different jobs. What counts
+        // is whether their readers come out the same.
         let indexes = refreshed.iter().filter_map(|it| graph.index(it));
-        let resources = indexes.filter(|it| graph.nodes[*it].decl.mode == Mode::Managed);
-        let is_below_resource = graph.graph.reachable(resources);
-        let deferred = self.changes().filter(|it| it.deferred());
-        let deferred = BTreeSet::from_iter(deferred.map(|it| &it.address));
-
-        let mut found = Vec::new();
-        for address in nodes {
-            let index = graph.index(&address).expect("a scope has declared nodes");
-
-            // One answer may lead to the next, and both may be of different jobs. What counts is
-            // whether their readers come out the same.
-            let is_answer = graph.nodes[index].decl.mode == Mode::Data
-                && !deferred.contains(&address)
-                && !is_below_resource[index];
-            let is_only_read = self.plan.reads.contains_key(&address);
-            if !(is_answer || is_only_read && self.is_up_to_date(index, records).await?) {
-                found.push(address);
-            }
-        }
-        Ok(found)
-    }
-
-    /// Returns true if a node is recorded with the configuration that it has now. The apply that
-    /// has changed its inputs has then updated it too.
-    async fn is_up_to_date(&self, index: usize, records: &RecordIndex) -> Result<bool, RunError> {
-        let node = &self.context.graph.nodes[index];
-        let question = EvaluateConfig(node.decl.address.clone());
-        let Ok(config) = self.context.evaluator.ask(question).await? else {
-            return Ok(false);
+        let resources = indexes.filter(|it| !is_data(*it));
+        let sources = resources.chain(read_again.iter().filter_map(|it| graph.index(it)));
+        let is_below_resource = graph.graph.reachable(sources);
+        let deferred = self.deferred_reads();
+        let is_answer = |address: &Address, index: usize| {
+            is_data(index) && !deferred.contains(address) && !is_below_resource[index]
         };
 
-        let (config, _) = without_write_only(&node.typed.block, config);
-        let hash = hash::config_hash(&config, &node.typed.block, &node.ignored).ok();
-        let recorded = records.at(index).map(|it| &it.config_hash);
-        Ok(recorded.is_some() && recorded == hash.as_ref())
+        // A resource that a colleague has applied with its new inputs counts by its values.
+        let updated = BTreeMap::from_iter(updated.iter().map(|it| (&it.addr, it.applied_at)));
+        let has_followed = |address: &Address, index: usize| {
+            let inputs = graph.graph.upstream(index).iter();
+            let inputs = inputs.filter(|it| refreshed.contains(graph.graph.address(**it)));
+            let mut times = inputs.map(|it| records.at(*it).and_then(|it| it.updated_at));
+            updated
+                .get(address)
+                .is_some_and(|applied_at| times.all(|it| it <= *applied_at))
+        };
+
+        found.configs.retain(|address| {
+            let index = graph.index(address);
+            !index.is_some_and(|it| is_answer(address, it) || has_followed(address, it))
+        });
+
+        // An output that shows only a later answer is newer than the planned one, and harms nothing.
+        let answers = BTreeSet::from_iter(self.carried_answers().map(|it| &it.address));
+        if read_again.is_empty() && refreshed.iter().all(|it| answers.contains(it)) {
+            found.outputs.clear();
+        }
     }
 }
