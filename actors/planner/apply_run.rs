@@ -48,7 +48,7 @@ use mark_for_refresh::{Neighbours, loses_object};
 use node_task::{NodeTask, take_tasks};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
-    Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
+    Address, Data, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
     TransactionKind,
 };
 use pravo_plan::order::StepOrder;
@@ -245,7 +245,7 @@ struct ApplyRun<'a> {
     /// True if the plan was saved, in a file or in the state.
     is_saved: bool,
     /// The answers of data sources that take the place of those in a saved plan.
-    later_answers: BTreeMap<Address, Arc<pravo_model::Data>>,
+    later_answers: BTreeMap<Address, Arc<Data>>,
     /// The resources that others have applied since a saved plan, each with true if it uses that.
     applied_by_others: BTreeMap<Address, bool>,
     /// The nodes whose changes wait for a later apply.

@@ -262,10 +262,17 @@ impl<'a> Team<'a> {
         }
         self.note_apply(&deeds);
 
+        // A condition on a value that only the apply makes known can't be checked before.
+        if applied.error.as_ref().is_some_and(is_of_condition) {
+            let subject = review.text.subject_of_condition().map(address);
+            let planned = subject.and_then(|it| rest.change(&it)?.after.clone());
+            let was_unknown = planned.is_some_and(|it| it.get("echo") == Some(&Data::Unknown));
+            assert!(was_unknown, "it finds a false condition after {deeds:?}");
+            return;
+        }
+
         // A change by hand that no record shows yet stops any plan.
         if applied.error.is_some() {
-            let is_known = judge.error.as_ref().is_some_and(is_of_condition);
-            assert!(!is_known, "it finds a false condition only after {deeds:?}");
             assert_eq!(applied.error, judge.error, "it stops after {deeds:?}");
             return;
         }

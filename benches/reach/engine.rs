@@ -133,6 +133,7 @@ fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
         clock: Arc::new(Still),
         root: std::env::temp_dir(),
         events,
+        findings: Arc::default(),
         options: Options {
             replace: replace.collect(),
             ..Options::default()

@@ -300,7 +300,7 @@ impl Run<'_> {
             touched: Some(self.touched(LoggedAction::Read, next.revision)),
             read,
             next,
-            inherit: InheritLocks::Only(Default::default()),
+            inherit: InheritLocks::Any,
         };
         match self.work.transaction.send(write).await {
             Ok(written) => written.map(drop).map_err(RunError::from),

@@ -47,6 +47,9 @@ impl ApplyRun<'_> {
         let mut released = self.applied_revisions();
         released
             .retain(|node, _| !self.locks.contains_key(node) && !self.unused.contains_key(node));
+        for task in self.tasks.iter().filter(|it| !it.needs_lock) {
+            released.remove(&task.address);
+        }
         if released.is_empty() {
             return Ok(Vec::new());
         }

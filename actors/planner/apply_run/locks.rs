@@ -97,8 +97,8 @@ impl ApplyRun<'_> {
     }
 
     fn locked_nodes(&self) -> BTreeSet<Address> {
-        let locked = self.changes().filter(|it| !it.extras.is_carried_answer);
-        let changed = locked.map(|it| &it.address);
+        let locked = self.tasks.iter().filter(|task| task.needs_lock);
+        let changed = locked.map(|task| &task.address);
         changed.chain(&self.writes.other_locks).cloned().collect()
     }
 

@@ -12,6 +12,8 @@ pub(super) struct NodeTask {
     pub(super) address: Address,
     /// The change and the record, until the node's actor takes them.
     pub(super) target: Option<ApplyTarget>,
+    /// False for an answer that the plan carries, whose record any job may write.
+    pub(super) needs_lock: bool,
     /// The first part of a change that has two.
     pub(super) first_part: Option<ChangePart>,
     /// The actor, between the two parts.
@@ -60,6 +62,7 @@ pub(super) fn take_tasks(plan: &mut Plan) -> Vec<NodeTask> {
 
         tasks.push(NodeTask {
             address: target.change.address.clone(),
+            needs_lock: !target.change.extras.is_carried_answer,
             first_part: target.first_of_two_parts(),
             made_at: 0,
             lost_at: target.change.gone.then_some(0),

@@ -6,7 +6,7 @@ use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
-use pravo_model::{Address, Data, Diagnostic, Event, Spelling};
+use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 impl ApplyRun<'_> {
@@ -189,7 +189,7 @@ impl ApplyRun<'_> {
         let graph = &self.context.graph;
         let is_shared = |index: usize| {
             graph.conventions.carries_writes
-                && graph.nodes[index].decl.mode == pravo_model::Mode::Data
+                && graph.nodes[index].decl.mode == Mode::Data
                 && !written.contains_key(graph.graph.address(index))
         };
         let indexes = (0..checked.len()).filter(|it| checked[*it] && !is_shared(*it));

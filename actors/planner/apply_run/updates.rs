@@ -165,7 +165,10 @@ async fn update_target(
     {
         let contract = context.graph.nodes[index].typed.contract();
         let violations = check_result(contract, &rebased.planned_state.planned, &now.planned);
-        is_planned_alike = now.action == Action::Update && violations.is_empty();
+
+        // Values that an earlier part has made known may leave nothing to do.
+        is_planned_alike =
+            matches!(now.action, Action::Update | Action::NoOp) && violations.is_empty();
         *target = rebased;
     }
     Ok(Some(Edited {

@@ -5,7 +5,7 @@ use crate::evaluator::rounds::FindUnused;
 use crate::evaluator::state::NewAnswer;
 use crate::run::RunError;
 use pravo_model::Mode;
-use pravo_plan::{Action, Change, ReadKind, Refresh};
+use pravo_plan::{Action, Change, ReadKind, Reason, Refresh};
 use std::collections::BTreeMap;
 
 impl PlanRun<'_> {
@@ -17,7 +17,14 @@ impl PlanRun<'_> {
         for change in changes {
             let is_answer = change.action == Action::Read && !change.deferred();
             let record = self.results.records.get(&change.address);
+
+            // Only an apply that takes the lock is sure to remove that of a stopped one.
+            let is_left_locked = change
+                .reasons
+                .iter()
+                .any(|it| matches!(it, Reason::LockLeft(..)));
             if is_answer
+                && !is_left_locked
                 && record.is_some_and(|it| it.mode == Mode::Data)
                 && change.moved_from().is_none()
             {

@@ -168,7 +168,11 @@ pub(super) fn used_values(world: &World, text: &Text, saved: &Plan) -> BTreeMap<
         if !is_shown && !text.reads_echo_of(values["name"].as_str().unwrap()) {
             values["echo"].take();
         }
-        if change.is_some_and(|it| !it.is_mere_refresh()) {
+
+        let mut applied = saved.applied_changes.iter();
+        if change.is_some_and(|it| !it.is_mere_refresh())
+            || applied.any(|it| it.address == record.addr)
+        {
             return format!("{values} {} {}", record.gone, record.revision);
         }
 

@@ -96,6 +96,11 @@ impl Text {
         ADDRESSES[number][usize::from(self.resources[number].is_moved)]
     }
 
+    /// Returns the address of the resource whose echo the condition reads.
+    pub(crate) fn subject_of_condition(&self) -> Option<&'static str> {
+        self.condition.map(|(number, _)| self.address_of(number))
+    }
+
     /// Returns true if anything reads the echo of the object with this name.
     pub(crate) fn reads_echo_of(&self, name: &str) -> bool {
         let Some(number) = ADDRESSES.iter().position(|it| it[0] == name) else {

@@ -127,6 +127,7 @@ fn declare(graph: &Graph) -> Declarations {
         source: SOURCE.into(),
         version: None,
         position: None,
+        is_empty_in_module: false,
     });
 
     let resource_type = Arc::new(ResourceType {

@@ -17,6 +17,7 @@ use super::Options;
 use crate::{Position, SpecErrors};
 use pravo_model::Entries;
 use pravo_model::meta::Cloud;
+use pravo_model::meta::Dialect;
 use pravo_terraform::Configuration;
 use serde::{Deserialize, Serialize};
 
@@ -123,7 +124,7 @@ pub fn place(root: &Configuration, options: &Options) -> Result<Place, SpecError
 pub fn saved_backend(
     root: &Configuration,
     completion: Option<&Completion>,
-    dialect: pravo_model::meta::Dialect,
+    dialect: Dialect,
 ) -> Result<Option<SavedBackend>, SpecErrors> {
     let completed = Block::of(root, completion)?.settings;
     let block = root.backend()?;

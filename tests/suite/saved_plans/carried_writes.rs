@@ -269,6 +269,19 @@ fn a_plan_before_the_take_over_names_no_lineage() {
 }
 
 #[test]
+fn a_plan_before_the_take_over_carries_a_refresh_that_is_asked_for() {
+    let server = Server::start(&[]);
+    let mut estate = before_take_over(&server);
+    write(&estate, &(base("pg") + MOVE));
+    estate.rules = json!([{"call": "read", "name": "web", "set": {"note": "by hand"}}]);
+    estate.ends(0, "plan -out=next -refresh=all");
+
+    estate.forget();
+    estate.ends(0, "apply next");
+    assert_eq!(estate.deeds(), ["update web"]);
+}
+
+#[test]
 fn each_part_of_a_plan_writes_its_own_moves_and_imports() {
     let server = Server::start(&[]);
     let estate = before_take_over(&server);

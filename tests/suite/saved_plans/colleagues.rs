@@ -4,6 +4,7 @@ use crate::support::estate::Estate;
 use crate::support::folder::{folder, thing, write};
 use crate::support::stored_plans::{status, store};
 use crate::support::world::{Dice, has};
+use serde_json::json;
 
 /// The edits of a network, a subnet in it, and a server that uses the subnet's note.
 #[derive(Clone, Copy, Debug, Default)]
@@ -128,10 +129,63 @@ fn a_failed_change_keeps_its_reservation() {
     write(&estate, &thing("db", "size = 2"));
     let id = store(estate.by("ann"), "-reserve 1h -actor ann");
 
-    estate.rules = serde_json::json!([{"call": "apply", "error": "throttled"}]);
+    estate.rules = json!([{"call": "apply", "error": "throttled"}]);
     estate.ends(1, &format!("apply {id} -actor ann"));
-    estate.rules = serde_json::json!([]);
+    estate.rules = json!([]);
 
     estate.ends(4, "apply -auto-approve -actor bob");
     estate.ends(0, &format!("apply {id} -actor ann"));
+}
+
+#[test]
+fn a_data_source_below_an_updated_resource_is_read_again() {
+    let text = |version: u64, key: &str| {
+        let source = r#"data "test_lookup" "key" { name = test_thing.secret.id };"#;
+        let secret = thing("secret", &format!("size = {version}"));
+        secret + source + &thing("app", &format!("note = {key}"))
+    };
+    let answer = |text: &str| json!([{"call": "data", "set": {"answer": text}}]);
+
+    for (later, code, deeds) in [("old", 0, 1), ("rotated", 3, 0)] {
+        let mut estate = folder();
+        estate.rules = answer("old");
+        write(&estate, &text(1, "1"));
+        estate.apply();
+        write(&estate, &text(1, "data.test_lookup.key.answer"));
+        estate.ends(0, "plan -out=next");
+
+        write(&estate, &text(2, "1"));
+        estate.ends(0, "apply -auto-approve -target=test_thing.secret");
+        estate.rules = answer(later);
+
+        write(&estate, &text(1, "data.test_lookup.key.answer"));
+        estate.forget();
+        estate.ends(code, "apply next");
+        assert_eq!(estate.deeds().len(), deeds);
+    }
+}
+
+#[test]
+fn a_condition_is_checked_with_the_object_that_is_read_again() {
+    let text = |size: u64, other: u64| {
+        let condition = r#"condition = test_thing.db.mode != "bad"; error_message = "down""#;
+        let check = format!("size = {size}; lifecycle {{; postcondition {{; {condition}; }}; }}");
+        thing("db", &format!("size = {size}"))
+            + &thing("web", &check)
+            + &thing("other", &format!("size = {other}"))
+    };
+    let mut estate = folder();
+    write(&estate, &text(1, 1));
+    estate.apply();
+    write(&estate, &text(2, 1));
+    estate.ends(0, "plan -out=next");
+
+    write(&estate, &text(1, 2));
+    estate.apply();
+    estate.rules = json!([{"call": "read", "name": "db", "set": {"mode": "bad"}}]);
+
+    write(&estate, &text(2, 1));
+    estate.forget();
+    has(&estate.ends(3, "apply next"), "down");
+    assert_eq!(estate.deeds(), [""; 0]);
 }
