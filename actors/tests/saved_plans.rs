@@ -238,6 +238,7 @@ impl<'a> Team<'a> {
         let is_untouched = review.values == Some(used_values(&self.world, &review.text, &rest));
         let must_apply = is_untouched && updates_are_as_read(&self.world, &rest);
         let has_updated_read = self.has_updated_read(&plan);
+        let has_unrecorded_edit = judge::has_unrecorded_edit(&self.world);
         let parts_before = parts(&self.world);
         let has_other_values = self.has_other_values(&rest);
         let outputs = self.world.outputs();
@@ -272,8 +273,15 @@ impl<'a> Team<'a> {
         }
 
         // A change by hand that no record shows yet stops any plan.
-        if applied.error.is_some() {
-            assert_eq!(applied.error, judge.error, "it stops after {deeds:?}");
+        if let Some(error) = &applied.error {
+            // Under a provider that an earlier part has configured, only the step finds that.
+            let is_found_late = !rest.applied_changes.is_empty()
+                && has_unrecorded_edit
+                && error.to_string().contains("has changed since the plan");
+            assert!(
+                is_found_late || applied.error == judge.error,
+                "it stops after {deeds:?}: {error}"
+            );
             return;
         }
         if judge.error.is_none() {

@@ -93,5 +93,28 @@ pub fn differing_arguments(block: &Block, old: &Data, new: &Data) -> Vec<String>
     names
 }
 
+/// Returns true if an argument differs in a part that a plan leaves unknown. Nothing then shows
+/// whether the apply would keep that difference.
+pub fn differs_in_unknown_argument(block: &Block, planned: &Data, old: &Data, new: &Data) -> bool {
+    let [planned, old, new] = [planned, old, new].map(|it| configured(block, it));
+    differs_where_unknown(&planned, &old, &new)
+}
+
+fn differs_where_unknown(planned: &Data, old: &Data, new: &Data) -> bool {
+    match (planned, old, new) {
+        _ if planned.is_wholly_known() || is_alike(old, new) => false,
+        (Data::Map(parts), ..) => parts
+            .iter()
+            .any(|(name, it)| differs_where_unknown(it, inside(old, name), inside(new, name))),
+        (Data::List(planned), Data::List(old), Data::List(new))
+            if planned.len() == old.len() && old.len() == new.len() =>
+        {
+            let mut items = planned.iter().zip(old).zip(new);
+            items.any(|((planned, old), new)| differs_where_unknown(planned, old, new))
+        }
+        _ => true,
+    }
+}
+
 #[cfg(test)]
 mod tests;

@@ -13,6 +13,7 @@ use crate::planner::context::RunContext;
 use crate::run::RunError;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::{Address, Status, TransactionId, TransactionKind};
+use pravo_plan::refreshed::differs_in_unknown_argument;
 use pravo_plan::{Action, Change, EvaluationDigests};
 use pravo_provider::contract::check_result;
 use pravo_store::{Records, State};
@@ -159,7 +160,9 @@ async fn update_target(
     };
 
     let mut is_planned_alike = false;
+    let (schema, planned) = (&target.change.schema, &target.planned_state.planned);
     if !found.data.is_null()
+        && !differs_in_unknown_argument(schema, planned, &prior.data, &found.data)
         && let Some(rebased) = target.starting_from(found.data.clone(), &found.private)
         && let Some(now) = plan_from(&context.nodes, index, &found).await?
     {

@@ -131,6 +131,24 @@ fn as_found(change: &Change, stored: &Record, now: Option<Time>) -> Record {
     found
 }
 
+/// Returns true if an object has other values than its record.
+pub(super) fn has_unrecorded_edit(world: &World) -> bool {
+    let records = world.records();
+    let things = world.cloud.lock().things.clone();
+
+    records.values().any(|record| {
+        let values = record.attributes.value();
+        let thing = values["id"].as_str().and_then(|id| things.get(id));
+        let differs =
+            |it: &Data, name| it.get(name).and_then(Data::as_str) != values[name].as_str();
+        thing.is_some_and(|it| {
+            ["input", "force", "echo"]
+                .iter()
+                .any(|name| differs(it, *name))
+        })
+    })
+}
+
 /// Returns true if each object that a plan updates has the arguments that the plan has read. The
 /// parts of the parent may differ, unless the apply would then find another echo too.
 pub(super) fn updates_are_as_read(world: &World, saved: &Plan) -> bool {

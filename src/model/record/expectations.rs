@@ -192,8 +192,13 @@ impl Expectations {
             return true;
         }
 
+        // The move of an earlier part may have changed its edges, while it had its old address.
+        let former = self.details.moves.get(&record.addr);
+        let has_revision =
+            record.fits(expected) || former.is_some_and(|it| record.was_at(it, expected));
+
         let refreshed = self.details.refreshed.get(&record.addr);
-        let is_same = self.has_same_home(record, expected) && record.fits(expected)
+        let is_same = self.has_same_home(record, expected) && has_revision
             || refreshed.is_some_and(|it| record.is_only_refreshed_since(it));
         is_same && !self.is_in_the_way(record)
     }
