@@ -366,7 +366,7 @@ fn assert_outputs_as_shown(plan: &Plan, before: &pravo_model::Outputs, applied: 
 #[test]
 fn a_saved_plan_is_refused_in_time_or_does_what_a_new_one_would_and_no_refusal_is_needless() {
     let mut counts = Counts::default();
-    let seeds = pravo_trials::rounds(30, 200);
+    let seeds = pravo_trials::rounds(40, 200);
     for seed in 1..=seeds {
         let mut team = Team::new(seed.into(), &mut counts);
         for _ in 0..STEPS {
@@ -379,7 +379,7 @@ fn a_saved_plan_is_refused_in_time_or_does_what_a_new_one_would_and_no_refusal_i
         counts.refused > least
             && counts.applied_after_refresh > least
             && counts.applied_after_update > 0
-            && counts.kept_parts > 0,
+            && counts.kept_parts >= least / 20,
         "{counts:?}"
     );
 }
