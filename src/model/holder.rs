@@ -31,6 +31,7 @@ impl TransactionId {
     }
 
     /// Returns a text that sorts just before this ID.
+    #[doc(hidden)]
     pub fn bound_before(&self) -> String {
         let mut text = self.0.to_string();
         text.pop();
