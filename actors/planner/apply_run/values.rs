@@ -1,8 +1,8 @@
 //! Proves that a saved plan still holds although other jobs have recorded new values.
 //!
 //! Revisions can't tell. A refresh in a Terraform folder keeps them, because most readers of a
-//! database use its ID, and not the time that has advanced in it. And a colleague's tag on a network
-//! raises one, although no server below it is affected.
+//! database use its ID, and not the time that has advanced in it. And a colleague's tag on a
+//! network raises one, although no server below it is affected.
 //!
 //! If any object that the plan depends on differs, the root is evaluated with the new values. The
 //! plan is stale unless its instances, configurations, provider configurations and outputs come out

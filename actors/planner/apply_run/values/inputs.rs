@@ -155,7 +155,7 @@ impl ApplyRun<'_> {
             !index.is_some_and(|it| is_answer(address, it) || has_followed(address, it))
         });
 
-        // An output that shows only a later answer is newer than the planned one, and harms nothing.
+        // An output that shows only a later answer is newer than planned, and harms nothing.
         let answers = BTreeSet::from_iter(self.carried_answers().map(|it| &it.address));
         if read_again.is_empty() && refreshed.iter().all(|it| answers.contains(it)) {
             found.outputs.clear();
