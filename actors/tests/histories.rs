@@ -9,10 +9,12 @@ use crate::testing::World;
 use crate::testing::cloud::{DOCUMENT, Mishap, REGION};
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use crate::{Applied, ErrorKind, RunError};
+use pravo_model::{Address, Revision};
 use pravo_plan::saved::{PlanInputs, SavedPlanData, Selection, SelectionError};
 use pravo_plan::{Action, EntryFilter, Plan, Refresh, document};
 use proptest::prelude::*;
 use proptest::sample::Index;
+use std::collections::BTreeMap;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Edit {
@@ -275,7 +277,7 @@ proptest! {
     }
 
     #[test]
-    fn a_saved_plan_is_refused_exactly_when_one_of_its_records_was_written(
+    fn a_saved_plan_is_refused_for_a_write_to_its_records_and_for_nothing_else(
         nodes in nodes(), other: Index, order: u16,
     ) {
         let (world, edited) = (applied_estate(&nodes, order), sketch(&nodes, true));
@@ -286,14 +288,28 @@ proptest! {
         value.extend(text("theirs"));
         let before = world.records();
         world.apply(&theirs).unwrap();
-        let is_written = world.records().iter().any(|(address, now)| {
-            let plan = &saved.plan;
-            let is_named = plan.expects.contains_key(address) || plan.reads.contains_key(address);
-            is_named && before[address].at() != now.at()
-        });
+        let written = |expected: &BTreeMap<Address, Revision>| {
+            let now = world.records();
+            expected.keys().any(|it| now.get(it).map(|it| it.at()) != before.get(it).map(|it| it.at()))
+        };
+        let is_written = written(&saved.plan.expects) || written(&saved.plan.reads);
+
+        // A folder judges a record that the plan only reads by its values, which may still fit.
+        let must_refuse = if world.conventions.carries_writes {
+            written(&saved.plan.expects)
+        } else {
+            is_written
+        };
         world.cloud.calls();
         match apply_part(&world, &edited, &saved, &Selection::All) {
-            Ok(applied) => prop_assert_eq!((applied.error, is_written), (None, false)),
+            Ok(applied) => {
+                prop_assert_eq!((applied.error, must_refuse), (None, false));
+                let mut planned = announced(&saved.plan);
+                for deed in deeds(&world) {
+                    let at = planned.iter().position(|call| *call == deed);
+                    prop_assert!(at.map(|at| planned.remove(at)).is_some(), "not in the plan: {}", deed);
+                }
+            }
             Err(error) => {
                 prop_assert_eq!((error.error_kind, is_written), (ErrorKind::Stale, true));
                 prop_assert_eq!(deeds(&world), Vec::<String>::new());
