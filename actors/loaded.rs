@@ -131,6 +131,11 @@ impl LoadedState {
         Some(&self.rest.as_ref()?.newest)
     }
 
+    /// Returns the outputs, if they were read. A state may have none.
+    pub fn outputs(&self) -> Option<Option<&Outputs>> {
+        Some(self.rest.as_ref()?.outputs.as_ref())
+    }
+
     /// Finishes the moves of a command that was killed, and reads the state again. A run that can't
     /// write finishes them in memory. Returns what the run may write from now on.
     ///

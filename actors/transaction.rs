@@ -23,6 +23,7 @@ use actix::{
     Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
 };
+use pravo_model::branch::BranchEdits;
 use pravo_model::policy::Approval;
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{
@@ -166,6 +167,7 @@ pub(crate) struct Begin {
     pub(crate) scope: ApplyScope,
     /// The names of the outputs that it is going to set or remove.
     pub(crate) outputs: BTreeSet<String>,
+    pub(crate) branch: Option<BranchEdits>,
 }
 
 impl Handler<Begin> for Transaction {
@@ -176,6 +178,7 @@ impl Handler<Begin> for Transaction {
         let log = Log {
             scope: Some(begin.scope),
             outputs: begin.outputs,
+            branch: begin.branch,
             ..self.new_log_entry()
         };
 

@@ -1,12 +1,13 @@
 //! Evaluates every node of a specification with the recorded values of all others.
 
-use super::ChangedFiles;
-use crate::evaluator::state::{ConfigMatch, EvalState, NodeDescription, PlanInput};
-use crate::graph::{PluginInfo, ResourceGraph};
+use super::{ChangedFiles, Item};
+use crate::evaluator::state::{ConfigMatch, EvalState, PlanInput, ProviderNow};
+use crate::graph::{GraphNode, PluginInfo, ResourceGraph};
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
-use pravo_model::policy::{Policies, PolicyChange, Rules};
-use pravo_model::{Address, Mode, Output, Outputs, Spelling, Time, json};
+use pravo_model::branch::ConfigDigests;
+use pravo_model::policy::{Rule, Rules};
+use pravo_model::{Address, Data, Mode, Output, Record, Spelling, Time, json};
 use pravo_plan::OutputValue;
 use pravo_spec::Specified;
 use pravo_store::Records;
@@ -20,12 +21,38 @@ pub struct CommitConfig {
     /// The value of each output, unless it has errors.
     pub(super) outputs: BTreeMap<String, Option<OutputValue>>,
     pub(super) rules: Rules,
+    /// The addresses of the records that it has yet to move, by those of their nodes.
+    pub(super) moves: BTreeMap<Address, Address>,
     graph: Option<Arc<ResourceGraph>>,
+}
+
+/// The part that a configuration plays in a comparison.
+#[derive(Clone, Copy)]
+pub enum ConfigRole<'a> {
+    /// The checkout of a plan with `-base`.
+    Branch,
+    /// The base of that checkout, which is evaluated with its outside values.
+    Base(&'a OutsideValues),
+    /// The checkout of a plan with `-skip-unmerged`.
+    Main,
+}
+
+/// The values that a job passes to a root, and that git does not have.
+#[derive(Debug, Default)]
+pub struct OutsideValues {
+    /// The names of the variables that get such a value.
+    pub variables: BTreeSet<String>,
+    /// A name for those that any node may use, in a language that can't tell which does.
+    pub of_any_node: Option<String>,
 }
 
 /// Summarises the configuration of one node, and how it compares with the record in the state.
 pub(super) struct NodeSummary {
+    pub(super) mode: Mode,
+    /// A digest of all that the text says about it.
     pub(super) digest: String,
+    pub(super) digests: ConfigDigests,
+    pub(super) has_unknowns: bool,
     pub(super) against_record: ConfigMatch,
     pub(super) has_other_version: bool,
     /// True if its configuration has the path of a file that the branch edits, or of a directory
@@ -35,15 +62,23 @@ pub(super) struct NodeSummary {
     pub(super) names_outdated_file: bool,
     /// True for a data source whose configuration has a path in the checkout.
     pub(super) may_read_files: bool,
+    /// In a base, the name of an outside value that may explain why its arguments differ from the
+    /// record.
+    pub(super) outside_value: Option<String>,
+    /// In a base, the configuration of a resource whose record has no digest to compare with.
+    unrecorded: Option<Box<(Data, ProviderNow)>>,
+}
+
+/// The configuration that a base has for a resource from Terraform's file.
+pub(crate) struct BaseConfig<'a> {
+    pub(crate) node: &'a GraphNode,
+    pub(crate) config: &'a Data,
+    pub(crate) provider: &'a ProviderNow,
+    /// The name of an outside value that it uses, if the branch may have edited that.
+    pub(crate) outside_value: Option<&'a str>,
 }
 
 impl CommitConfig {
-    /// Returns the spelling of its addresses.
-    pub(super) fn spelling(&self) -> Arc<Spelling> {
-        let spelling = self.graph.as_ref().map(|it| Arc::clone(&it.spelling));
-        spelling.unwrap_or_default()
-    }
-
     /// Evaluates a specification. No provider is asked.
     ///
     /// # Errors
@@ -53,12 +88,21 @@ impl CommitConfig {
         installed: BTreeMap<String, PluginInfo>,
         records: &Records,
         files: &ChangedFiles,
+        role: ConfigRole<'_>,
         now: Time,
     ) -> Result<Self, RunError> {
         let spec = specification.as_mut();
         let graph =
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), None)?;
         let graph = Arc::new(graph);
+
+        // For `-base`, a move is an edit like any other.
+        let moves = match role {
+            ConfigRole::Main => pending_moves(&graph, records),
+            _ => BTreeMap::new(),
+        };
+        let records = after_moves(records, &moves);
+
         let mut state = EvalState::new(specification, Arc::clone(&graph), None);
         state.load(PlanInput::of(
             RecordIndex::new(&graph, records.clone()),
@@ -67,9 +111,10 @@ impl CommitConfig {
 
         let mut nodes = BTreeMap::new();
         for &index in &graph.sorted {
-            let decl = &graph.nodes[index].decl;
-            let node = NodeSummary::new(state.describe(index), decl.mode, files);
-            nodes.insert(decl.address.clone(), node);
+            let node = &graph.nodes[index];
+            let record = records.get(&node.decl.address).map(|it| &it.value);
+            let summary = NodeSummary::new(&mut state, index, node, record, files, role);
+            nodes.insert(node.decl.address.clone(), summary);
         }
 
         let outputs = state.outputs(&BTreeMap::new()).into_iter();
@@ -77,39 +122,56 @@ impl CommitConfig {
             nodes,
             outputs: outputs.map(|(name, value)| (name, value.ok())).collect(),
             rules: graph.rules.clone(),
+            moves,
             graph: Some(graph),
         })
     }
 
-    /// Returns true if the state differs from this text and its base in a way that only the log can
-    /// explain: a record is missing, or an output or a policy has another value.
-    pub fn has_unexplained_differences(
-        &self,
-        base: &Self,
-        records: &Records,
-        outputs: &Outputs,
-        policies: &Policies,
-    ) -> bool {
-        let lacks_record = |(address, node): (&Address, &NodeSummary)| {
-            node.against_record == ConfigMatch::Differs
-                && base.nodes.contains_key(address)
-                && !records.contains_key(address)
-        };
-        let differs = |name: &String| {
-            let is_edited = self.outputs.get(name) != base.outputs.get(name);
-            let recorded = outputs.0.get(name).map(|it| it.clone().with_type(None));
-            !is_edited && self.output(name) != recorded
-        };
+    /// Returns the spelling of its addresses.
+    pub(super) fn spelling(&self) -> Arc<Spelling> {
+        let spelling = self.graph.as_ref().map(|it| Arc::clone(&it.spelling));
+        spelling.unwrap_or_default()
+    }
 
-        self.nodes.iter().any(lacks_record)
-            || self.outputs.keys().chain(outputs.0.keys()).any(differs)
-            || !PolicyChange::between(policies, &base.rules).is_empty()
+    /// Returns the configuration that it has for an item, if it declares that.
+    pub(super) fn digests_of(&self, item: &Item) -> Option<ConfigDigests> {
+        let digest = match item {
+            Item::Node(address) => return Some(self.nodes.get(address)?.digests.clone()),
+            Item::Policy(address) => digest_of_rule(self.rules.get(address)?),
+            Item::Output(name) => match self.known_output(name) {
+                Some(output) => digest_of_output(name, &output),
+                None => {
+                    let unknown = format!("{:?}", self.outputs.get(name)?);
+                    ConfigDigests::digest(&unknown.into())
+                }
+            },
+        };
+        Some(ConfigDigests::only(digest))
     }
 
     /// Returns an output without its type, if its value is known.
-    fn output(&self, name: &str) -> Option<Output> {
+    pub(super) fn known_output(&self, name: &str) -> Option<Output> {
         let output = self.outputs.get(name)?.as_ref()?;
         Output::new(json::to_plain(&output.value).ok()?, output.sensitive).ok()
+    }
+
+    /// Returns the configuration of a resource whose record has no digest.
+    pub(super) fn unrecorded(&self, address: &Address) -> Option<BaseConfig<'_>> {
+        let (summary, graph) = self.nodes.get(address).zip(self.graph.as_ref())?;
+        let (config, provider) = summary.unrecorded.as_deref()?;
+        Some(BaseConfig {
+            node: &graph.nodes[graph.index(address)?],
+            config,
+            provider,
+            outside_value: summary.outside_value.as_deref(),
+        })
+    }
+
+    /// Returns true if a loop or a condition that the records can't decide may declare a record.
+    pub(super) fn may_declare(&self, record: &Record) -> bool {
+        self.graph
+            .as_ref()
+            .is_some_and(|it| it.undecided.keeps(record))
     }
 
     /// Returns these addresses, and those of all nodes that depend on them.
@@ -123,19 +185,109 @@ impl CommitConfig {
         }
         all
     }
+
+    /// Returns true if an item is one of these nodes, or an output that reads one.
+    pub(super) fn is_among(&self, item: &Item, nodes: &BTreeSet<Address>) -> bool {
+        match item {
+            Item::Node(address) => nodes.contains(address),
+            Item::Output(name) => {
+                let mut outputs = self.graph.iter().flat_map(|it| &it.outputs);
+                let output = outputs.find(|it| it.address.as_str() == name);
+                output.is_some_and(|it| it.dependencies.iter().any(|it| nodes.contains(it)))
+            }
+            Item::Policy(_) => false,
+        }
+    }
 }
 
 impl NodeSummary {
-    fn new(description: NodeDescription, mode: Mode, files: &ChangedFiles) -> Self {
+    fn new(
+        state: &mut EvalState,
+        index: usize,
+        node: &GraphNode,
+        record: Option<&Record>,
+        files: &ChangedFiles,
+        role: ConfigRole<'_>,
+    ) -> Self {
+        let (decl, description) = (&node.decl, state.describe(index));
         let paths = files.paths_in(&description.config);
-        let is_data = mode == Mode::Data;
+        let is_data = decl.mode == Mode::Data;
+
+        let (mut outside_value, mut unrecorded) = (None, None);
+        if let (ConfigRole::Base(outside), Some(record)) = (role, record) {
+            let recorded = ConfigDigests::of(record).arguments;
+            let lacks_digest = recorded.is_none() && record.is_from_tfstate() && !is_data;
+            let differs = recorded.is_some()
+                && recorded != description.digests.arguments
+                && !description.has_unknowns;
+
+            if differs || lacks_digest && !files.edited.is_empty() {
+                outside_value = outside.used_by(state, &decl.address);
+            }
+            if lacks_digest && let Ok(provider) = state.provider(&decl.resource_type.provider_key) {
+                unrecorded = Some(Box::new((description.config, provider)));
+            }
+        }
+
         Self {
+            mode: decl.mode,
             digest: description.digest,
+            digests: description.digests,
+            has_unknowns: description.has_unknowns,
             against_record: description.against_record,
             has_other_version: description.has_other_version,
             names_edited_file: paths.iter().any(|it| files.is_edited(it)),
             names_outdated_file: is_data && paths.iter().any(|it| files.is_outdated(it)),
             may_read_files: is_data && paths.iter().any(|it| it.exists()),
+            outside_value,
+            unrecorded,
         }
     }
+}
+
+impl OutsideValues {
+    /// Returns the name of one that a node uses.
+    fn used_by(&self, state: &mut EvalState, node: &Address) -> Option<String> {
+        if self.variables.is_empty() {
+            return self.of_any_node.clone();
+        }
+
+        let mut used = state.variables_of(node)?;
+        used.retain(|name| self.variables.contains(name));
+        let names = Vec::from_iter(used.iter().map(|name| format!("var.{name}")));
+        (!names.is_empty()).then(|| names.join(", "))
+    }
+}
+
+pub(super) fn digest_of_output(name: &str, output: &Output) -> String {
+    ConfigDigests::digest(&serde_json::json!([name, output.value, output.sensitive]))
+}
+
+pub(super) fn digest_of_rule(rule: &Rule) -> String {
+    ConfigDigests::digest(&serde_json::json!([rule.description, rule.source]))
+}
+
+/// Returns the address of each record that a node without one takes over, by that of the node.
+fn pending_moves(graph: &ResourceGraph, records: &Records) -> BTreeMap<Address, Address> {
+    let is_free = |from: &&Address| records.contains_key(*from) && graph.index(from).is_none();
+    let declared = graph.nodes.iter().map(|node| &node.decl);
+    declared
+        .filter(|decl| !records.contains_key(&decl.address))
+        .filter_map(|decl| {
+            let from = decl.extras.from.iter().find(is_free)?;
+            Some((decl.address.clone(), from.clone()))
+        })
+        .collect()
+}
+
+/// Returns the records at the addresses that some moves give them.
+pub(super) fn after_moves(records: &Records, moves: &BTreeMap<Address, Address>) -> Records {
+    let mut records = records.clone();
+    for (to, from) in moves {
+        if let Some(mut record) = records.remove(from) {
+            Arc::make_mut(&mut record).value.addr = to.clone();
+            records.insert(to.clone(), record);
+        }
+    }
+    records
 }

@@ -53,7 +53,8 @@ impl ChangedFiles {
         paths
     }
 
-    fn path_of(&self, text: &str) -> Option<PathBuf> {
+    /// Returns the path in the repository that a text may stand for.
+    pub fn path_of(&self, text: &str) -> Option<PathBuf> {
         if text.is_empty() || text.len() > LONGEST_PATH {
             return None;
         }

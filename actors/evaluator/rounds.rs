@@ -1,6 +1,7 @@
 //! The evaluator's messages that concern the whole specification.
 
 use super::Evaluator;
+use super::state::NodeDescription;
 use super::state::{
     DiscoveredNodes, LinkQuestion, Linked, NewAnswer, ResultsToVerify, VerifyOutcome,
 };
@@ -49,9 +50,9 @@ pub(crate) struct FindLinks(pub(crate) LinkQuestion);
 #[rtype(result = "Result<Vec<Diagnostic>, SpecErrors>")]
 pub(crate) struct CheckConditions(pub(crate) Vec<usize>);
 
-/// Returns the digest of what the text wants of each of these nodes, with the values of this plan.
+/// Returns the configuration of each of these nodes, with the values of this plan.
 #[derive(Message)]
-#[rtype(result = "Vec<String>")]
+#[rtype(result = "Vec<NodeDescription>")]
 pub(crate) struct Describe(pub(crate) Vec<usize>);
 
 /// Returns the digests of what a plan depends on, and of the loops with these paths.
@@ -91,10 +92,10 @@ impl Handler<CheckConditions> for Evaluator {
 }
 
 impl Handler<Describe> for Evaluator {
-    type Result = AtomicResponse<Self, Vec<String>>;
+    type Result = AtomicResponse<Self, Vec<NodeDescription>>;
 
     fn handle(&mut self, Describe(indexes): Describe, _: &mut Self::Context) -> Self::Result {
-        self.lend(move |state| Vec::from_iter(indexes.iter().map(|it| state.describe(*it).digest)))
+        self.lend(move |state| Vec::from_iter(indexes.iter().map(|it| state.describe(*it))))
     }
 }
 

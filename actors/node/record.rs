@@ -3,8 +3,8 @@
 use super::ask::{Object, kept_identity};
 use crate::evaluator::state::ProviderNow;
 use crate::graph::{GraphNode, ResourceGraph};
+use pravo_model::branch::WriteOrigin;
 use pravo_model::record::{Attributes, Mode};
-use pravo_model::transaction::Commit;
 use pravo_model::{AttributePath, Name, PrivateData, Record, Time, TransactionId, json, sensitive};
 use pravo_plan::Triggers;
 use std::collections::BTreeSet;
@@ -23,8 +23,9 @@ pub(crate) enum GenerationChange {
 pub(crate) struct Writer<'a> {
     pub(crate) graph: &'a ResourceGraph,
     pub(crate) txn: &'a TransactionId,
-    /// The commit that it runs from.
-    pub(crate) commit: Option<&'a Commit>,
+    pub(crate) origin: WriteOrigin<'a>,
+    /// True if the object is created, updated or replaced.
+    pub(crate) changes_object: bool,
     pub(crate) now: Time,
     /// The parts that are made from sensitive values.
     pub(crate) sensitive: &'a [AttributePath],
@@ -87,7 +88,7 @@ impl Writer<'_> {
         record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();
         record.refreshed_at = Some(self.now);
         record.applied_at = (decl.mode == Mode::Managed).then_some(self.now);
-        record.extras.commit = self.commit_of(&record, old);
+        self.origin.sign(&mut record, old, self.changes_object);
         self.stamp(&mut record, old, generation_change);
         if let Some(old) = old {
             record.extras.rest = old.extras.rest.clone();
@@ -97,19 +98,6 @@ impl Writer<'_> {
                 old.extras.is_imported && generation_change == GenerationChange::Continues;
         }
         Ok(record)
-    }
-
-    /// Returns the commit that has given a resource the configuration of its new record.
-    fn commit_of(&self, record: &Record, old: Option<&Record>) -> Option<Name> {
-        let is_configured_alike = |old: &&Record| {
-            old.config_hash == record.config_hash
-                && old.recorded_lifecycle() == record.recorded_lifecycle()
-        };
-        match old.filter(is_configured_alike) {
-            _ if record.mode == Mode::Data => None,
-            Some(old) => old.extras.commit.clone(),
-            None => self.commit.map(|commit| commit.hash.as_str().into()),
-        }
     }
 
     /// Sets count, generation, time and transaction.

@@ -338,13 +338,14 @@ impl ApplyRun<'_> {
             return Err(error);
         }
 
-        // Only a plan with `-base` asks which outputs a commit has written.
+        // Only `-base` and `-skip-unmerged` ask which outputs a commit has written.
         let has_commit = self.context.locker.holder().commit.is_some();
         let outputs = self.plan.outputs.changed.keys().filter(|_| has_commit);
 
         let begin = self.transaction.send(Begin {
             scope: self.scope(),
             outputs: outputs.cloned().collect(),
+            branch: self.plan.branch.as_ref().map(|it| it.for_log()),
         });
         let overtaken = self.find_later_apply();
         let (begun, is_overtaken, checked) = tokio::join!(begin, overtaken, self.check_plan());

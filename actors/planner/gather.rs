@@ -101,15 +101,12 @@ pub(super) async fn gather(
     let (changes, planned_states) = entries.into_parts();
 
     let mut warnings = postponed.open.clone();
-    warnings.extend(match &context.findings.branch {
-        Some(branch) => branch.warning(),
-        None if options.goal == RunGoal::RefreshOnly
-            && matches!(options.selection, Selection::All) =>
-        {
-            None
-        }
-        None => announce::partial(graph, results),
-    });
+    let branch = context.findings.branch.as_ref();
+    warnings.extend(branch.iter().flat_map(|it| it.warnings(&results.foreign)));
+    let is_selected = !matches!(options.selection, Selection::All);
+    if is_selected || branch.is_none() && options.goal != RunGoal::RefreshOnly {
+        warnings.extend(announce::partial(graph, results));
+    }
     warnings.extend(announce::nothing_declared(graph, &changes, options));
     if options.goal == RunGoal::Drift {
         warnings.extend(under_other_config(graph, results));
@@ -210,6 +207,7 @@ impl PlannedWork {
             applied_changes: Vec::new(),
             stopped: stopped.collect(),
             seen,
+            branch: None,
             scoped_reads: self.scoped_reads,
         }
     }
@@ -313,6 +311,7 @@ fn header(context: &RunContext, results: &PlanResults, options: &Options) -> Pla
         host: Some(holder.host.name().to_owned()),
         actor: holder.actor.clone(),
         reason: holder.reason.clone(),
+        branch: None,
         commit: holder.commit.clone(),
         lineage: lineage.unwrap_or_default().to_owned(),
         tags: options.tags.clone(),

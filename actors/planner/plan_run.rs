@@ -29,8 +29,10 @@ mod select;
 mod sign_in;
 mod start_providers;
 mod stuck;
+mod taken_over;
 mod ties;
 mod undo;
+mod unmerged;
 mod unrecorded;
 mod unused;
 mod wait;
@@ -42,6 +44,7 @@ use super::gather::PlannedWork;
 use super::removed::{Removal, RemovalDecision};
 use super::results::PlanResults;
 use super::{Inbox, gather, removed};
+use crate::branch::Foreign;
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
 use crate::evaluator::{Configure, Load};
@@ -117,6 +120,10 @@ struct PlanRun<'a> {
     newest: NewestJobMark,
     /// True if the mark was read before the locks, and those before the records.
     is_read_in_order: bool,
+    /// The work of other branches that has shown only while planning, and all that waits for it.
+    found_foreign: BTreeMap<Address, Foreign>,
+    /// The records from Terraform's file that were compared with the base of a branch.
+    compared_with_base: HashSet<Address>,
     /// The records, and all that the nodes have reported so far.
     results: PlanResults,
 }
@@ -138,6 +145,10 @@ impl<'a> PlanRun<'a> {
             self.prepare_destroy().await?;
         } else {
             warnings = self.plan_declared().await?;
+            while self.finds_more_foreign_work().await? {
+                self.start_over().await?;
+                warnings = self.plan_declared().await?;
+            }
             self.hold_what_belongs_together().await?;
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
@@ -304,6 +315,8 @@ impl<'a> PlanRun<'a> {
             log_start: rest.log_start,
             newest: rest.newest,
             is_read_in_order: rest.is_in_order,
+            found_foreign: BTreeMap::new(),
+            compared_with_base: HashSet::new(),
             results: PlanResults::new(
                 context.nodes.clock.now(),
                 RecordIndex::new(&context.graph, records),

@@ -2,9 +2,11 @@
 
 mod by_index;
 
+use crate::branch::{Foreign, Scope};
 use crate::graph::ResourceGraph;
 use crate::graph::undecided::Deciders;
 use crate::node::plan::{Entry, PlannedNode, WorkReport};
+use crate::planner::context::RunContext;
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use by_index::ByIndex;
@@ -49,6 +51,8 @@ pub(super) struct PlanResults {
     pub(super) left_out: BTreeSet<Address>,
     /// Those of them that are selected, but that `-refresh-only` takes as they are recorded.
     pub(super) as_recorded: BTreeSet<Address>,
+    /// Those of them that `-base` or `-skip-unmerged` leaves to other branches.
+    pub(super) foreign: BTreeMap<Address, Foreign>,
     /// The nodes that may have changed, once all have been looked at.
     pub(super) dirty: Option<Vec<usize>>,
     /// Protected records that are forgotten, each with the record that takes over the protection.
@@ -80,6 +84,14 @@ impl PlanResults {
         self.left_out.difference(&self.as_recorded)
     }
 
+    /// Returns true if `-skip-unmerged` leaves a node out, and lets its record stand in for it.
+    pub(super) fn stands_in(&self, context: &RunContext, node: &Address) -> bool {
+        let scope = context.findings.branch.as_ref().map(|it| &it.scope);
+        matches!(scope, Some(Scope::Merged(_)))
+            && self.foreign.contains_key(node)
+            && self.records.get(node).is_some()
+    }
+
     pub(super) fn new(
         now: Time,
         records: RecordIndex,
@@ -105,6 +117,7 @@ impl PlanResults {
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),
             as_recorded: BTreeSet::new(),
+            foreign: BTreeMap::new(),
             dirty: None,
             protection_successors: Vec::new(),
             spared: HashMap::new(),

@@ -148,6 +148,11 @@ impl Invocation {
         }
     }
 
+    /// Returns the value of `PRAVO_BRANCH`, which names the pull request of a job.
+    pub(crate) fn given_branch(&self) -> Option<String> {
+        self.platform.variable("PRAVO_BRANCH")
+    }
+
     /// Returns the history of the root's repository.
     pub(crate) fn ancestry(&self) -> Arc<dyn Ancestry> {
         Arc::new(History::new(self.git()))

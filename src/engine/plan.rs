@@ -436,7 +436,7 @@ fn start_and_plan(
             ..options.for_session(context, time_left)
         };
 
-        let mut run = Run::start_from(context, options.base.as_deref(), session, cancel)
+        let mut run = Run::start_from(context, options.branch_part(), session, cancel)
             .inspect_err(|error| context.announce_wait(error, time_left))?;
         run.rules_not_yet_in_force.clone_from(&earlier.added_rules);
         let plan = run.plan_with_policies(given_rules)?;

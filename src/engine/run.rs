@@ -20,6 +20,7 @@ mod positions;
 mod reads;
 mod skipped;
 
+pub(crate) use branch::BranchPart;
 pub(crate) use checkout::Checkout;
 pub(crate) use skipped::find_history;
 
@@ -68,8 +69,8 @@ pub(crate) type Steps<'a> = Box<dyn FnOnce() -> Result<Applied, Error> + 'a>;
 pub(crate) enum StartMode<'a> {
     /// A whole specification.
     Whole,
-    /// A whole one, of which only the edits since it left this branch are planned.
-    Branch(&'a str),
+    /// A whole one, of which only a part is planned that git selects.
+    Branch(BranchPart<'a>),
     /// One that may lack parts: for a destroy, or while a configuration is still to be written.
     Unfinished,
     /// A saved plan. The function returns the part of it that has to be current. It is called after
@@ -136,20 +137,20 @@ impl Run {
         Self::start_from(context, None, options, cancel)
     }
 
-    /// Like [`Run::start`], with the value of `-base`.
+    /// Like [`Run::start`], with the part that `-base` or `-skip-unmerged` asks for.
     ///
     /// # Errors
     /// Also fails if others have changed what the branch edits.
     pub(crate) fn start_from(
         context: &Context,
-        base: Option<&str>,
+        part: Option<BranchPart<'_>>,
         options: Options,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let mode = match base {
+        let mode = match part {
             // A destroy needs only the providers, so a broken resource must not stand in its way.
             _ if options.destroys() => StartMode::Unfinished,
-            Some(reference) => StartMode::Branch(reference),
+            Some(part) => StartMode::Branch(part),
             None => StartMode::Whole,
         };
 

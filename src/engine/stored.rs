@@ -1,6 +1,7 @@
 //! Lists, reviews, approves and removes the plans that are stored in the state.
 
 mod authors;
+mod choice;
 mod read;
 mod reviewer;
 mod store;

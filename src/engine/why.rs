@@ -59,8 +59,8 @@ impl Project {
                     purpose: RunPurpose::Inspect,
                     ..options.for_session(&context, time_left)
                 };
-                let base = options.base.as_deref();
-                Run::start_from(&context, base, session, &options.cancel)?.call(Session::plan)
+                let part = options.branch_part();
+                Run::start_from(&context, part, session, &options.cancel)?.call(Session::plan)
             },
         )?;
 

@@ -6,14 +6,15 @@
 //! - [`Schema`] describes a resource type.
 //! - [`Record`] is the state of one node, and [`Revision`] is its version.
 //! - [`Lock`], [`Transaction`], [`Outputs`], [`NewestJobMark`] and [`Meta`] are the other objects
-//!   in a
-//!   state. [`Holder`] says who took a lock or ran a transaction.
+//!   in a state. [`Holder`] says who took a lock or ran a transaction.
+//! - [`branch`] has the notes that say which branch has made a change.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
 //! - [`InputFiles`] lets a command read each of its inputs once.
 //! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
 
 pub mod address;
+pub mod branch;
 pub mod clock;
 pub mod command;
 mod command_hints;

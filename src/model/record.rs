@@ -18,6 +18,7 @@ pub use packed::PackedRecords;
 pub use provider::{ProviderConfig, SecretOrigins};
 pub use sparse_box::{SharedDefault, SparseBox};
 
+use crate::branch::BranchNote;
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
@@ -245,6 +246,8 @@ pub struct RecordExtras {
     pub destroy_commands: Option<String>,
     /// The git commit of the apply that last changed its configuration.
     pub commit: Option<Name>,
+    /// The branch of that commit. Read it with [`Record::branch_note`].
+    pub branch: Option<Box<BranchNote>>,
     /// The digest of the files that its configuration names, as the provider last saw them.
     pub files: Option<Name>,
     /// The identity the provider gave it.
@@ -278,6 +281,7 @@ impl SharedDefault for RecordExtras {
         ignored_keys: Vec::new(),
         destroy_commands: None,
         commit: None,
+        branch: None,
         files: None,
         identity: None,
         identity_schema_version: None,
@@ -525,6 +529,9 @@ impl Record {
             out.put("before_moves", serde_json::json!(move_history));
         }
         out.put_some("commit", self.extras.commit.as_ref());
+        if let Some(note) = &self.extras.branch {
+            out.put("branch", serde_json::json!(note));
+        }
         out.put_some("files_hash", self.extras.files.as_ref());
         if let Some(module) = &self.extras.destroy_commands {
             out.put("destroy_commands", module.as_str());
@@ -628,6 +635,7 @@ impl RecordExtras {
             move_history: fields.optional("before_moves")?,
             destroy_commands: fields.optional("destroy_commands")?,
             commit: fields.optional("commit")?,
+            branch: fields.optional("branch")?,
             files: fields.optional("files_hash")?,
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,

@@ -6,6 +6,7 @@ mod scope;
 pub use authorship::{Authorship, Commit, short_hash};
 pub use scope::{ApplyScope, ForcedChanges};
 
+use crate::branch::BranchEdits;
 use crate::holder::{Holder, HostId, LeaseStatus, ProcessStatus, lease_status};
 use crate::json::{Fields, Writer};
 use crate::policy::Approval;
@@ -220,6 +221,8 @@ pub struct Transaction {
     pub changes: Vec<TouchedNode>,
     /// The names of the outputs that its plan sets or removes. Earlier releases did not note them.
     pub outputs: BTreeSet<String>,
+    /// The branch of its plan, if that was made with `-base` and has a name.
+    pub branch: Option<BranchEdits>,
     /// The nodes that it is working on; only while it runs.
     pub running: BTreeSet<Address>,
     /// The nodes that an apply concerns; only while it runs.
@@ -256,6 +259,7 @@ impl Transaction {
             summary: String::new(),
             changes: Vec::new(),
             outputs: BTreeSet::new(),
+            branch: None,
             running: BTreeSet::new(),
             scope: None,
             failed: BTreeSet::new(),
@@ -332,6 +336,9 @@ impl Transaction {
         if !self.outputs.is_empty() {
             out.put("outputs", serde_json::json!(self.outputs));
         }
+        if let Some(branch) = &self.branch {
+            out.put("branch", serde_json::json!(branch));
+        }
         if let Some(scope) = &self.scope {
             out.put("nodes", serde_json::json!(scope));
         }
@@ -383,6 +390,7 @@ impl Transaction {
             summary: fields.optional("summary")?.unwrap_or_default(),
             changes: changes?,
             outputs: fields.optional("outputs")?.unwrap_or_default(),
+            branch: fields.optional("branch")?,
             running: fields.optional("running")?.unwrap_or_default(),
             scope: fields.optional("nodes")?,
             failed: fields.optional("failed")?.unwrap_or_default(),

@@ -8,6 +8,7 @@ pub use observed_jobs::ObservedJobs;
 use crate::outputs::OutputChanges;
 use crate::reason::Wording;
 use crate::{Change, Reason, Summary};
+use pravo_model::branch::BranchEdits;
 use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_model::record::CarriedWrites;
 use pravo_model::transaction::Commit;
@@ -51,6 +52,9 @@ pub struct PlanHeader {
     pub actor: Option<String>,
     /// The reason given with `--reason`.
     pub reason: Option<String>,
+    /// The value of `PRAVO_BRANCH`. With `-base` it may also be git's current branch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
     /// The git commit of the root, if it is in a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<Commit>,
@@ -185,6 +189,9 @@ pub struct DeferredWork {
     /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
     #[serde(default)]
     pub left_out: Vec<Address>,
+    /// True if `-skip-unmerged` has left out something that may be work of this checkout.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub waits_for_branches: bool,
 }
 
 impl DeferredWork {
@@ -316,6 +323,9 @@ pub struct Plan {
     /// The other jobs as they were during planning. Plans of earlier releases leave it empty.
     #[serde(default)]
     pub seen: ObservedJobs,
+    /// The branch with its edits, if the plan was made with `-base` and the branch has a name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub branch: Option<Arc<BranchEdits>>,
     /// The number of resources that a scoped plan would have read, if this one has read all that
     /// were due.
     #[serde(skip)]
@@ -375,7 +385,7 @@ impl Plan {
     /// Returns true if the infrastructure differs from the specification, so that
     /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
-        self.needs_consent() || !self.postponed.open.is_empty()
+        self.needs_consent() || !self.postponed.open.is_empty() || self.postponed.waits_for_branches
     }
 
     /// Returns true if an apply has to ask first.

@@ -149,6 +149,12 @@ pub trait Language: Send {
         Vec::new()
     }
 
+    /// Returns the names of the root's variables that reach a node through no other node, or `None`
+    /// if the language can't tell.
+    fn variables_of(&mut self, _address: &Address) -> Option<Vec<String>> {
+        None
+    }
+
     /// Returns the reads of other roots, also those in modules.
     fn remote_reads(&mut self) -> Vec<RemoteRead> {
         Vec::new()

@@ -351,6 +351,13 @@ impl Language for Folder {
         flow::references(self.evaluation.references(node), &dependencies)
     }
 
+    fn variables_of(&mut self, address: &Address) -> Option<Vec<String>> {
+        let names = self
+            .evaluation
+            .variables_of(self.evaluation.find_node(address)?);
+        Some(names.into_iter().map(str::to_owned).collect())
+    }
+
     fn remote_reads(&mut self) -> Vec<RemoteRead> {
         self.evaluation
             .remote_blocks()

@@ -53,6 +53,8 @@ pub struct Configuration {
     pub(crate) values: Vec<Option<Result<Value>>>,
     /// The variables whose values come from a file that is read without a flag.
     from_automatic_files: Vec<String>,
+    /// For each variable of the root, the path of the file that has given it its value.
+    value_files: Vec<Option<String>>,
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
@@ -182,6 +184,7 @@ impl Configuration {
             inputs,
             values: Vec::new(),
             from_automatic_files: Vec::new(),
+            value_files: Vec::new(),
             modules: vec![root],
             warnings: Vec::new(),
             called_as: None,

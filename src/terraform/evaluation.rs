@@ -28,6 +28,7 @@ mod remote_state;
 mod report;
 mod tree;
 mod validation;
+mod variables;
 
 pub use commands::{Command, Process, Provisioned};
 pub use decode::Config;

@@ -275,7 +275,7 @@ impl Suite {
                     given.extend(
                         arguments
                             .into_iter()
-                            .map(|it| (it.name, Given::Expression(it.value))),
+                            .map(|it| (it.name, Given::Expression(it.value, None))),
                     );
                 }
             }

@@ -2,8 +2,10 @@
 
 use super::EvalState;
 use super::diff::declared_node;
-use pravo_model::{Data, Mode, hash};
+use pravo_model::branch::ConfigDigests;
+use pravo_model::{Address, Data, Mode, hash};
 use pravo_plan::Reason;
+use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, DeclaredNode};
 use std::sync::Arc;
 
@@ -21,6 +23,10 @@ pub(crate) struct NodeDescription {
     /// A digest of its configuration, with the unknown parts, and of all else that the text says.
     pub(crate) digest: String,
     pub(crate) against_record: ConfigMatch,
+    /// The configuration in the form that the note of a branch has.
+    pub(crate) digests: ConfigDigests,
+    /// True if the arguments have unknown parts.
+    pub(crate) has_unknowns: bool,
     /// True if the record is of another version of its provider.
     pub(crate) has_other_version: bool,
     /// The configuration, or an unknown value if it has errors. The plan reports those.
@@ -65,7 +71,29 @@ impl EvalState {
             _ => ConfigMatch::Same,
         };
 
+        // No digest of a write-only value may reach a record.
+        let without_secrets = || without_write_only(&node.typed.schema.block, config.clone()).0;
+        let arguments = hash
+            .clone()
+            .unwrap_or_else(|| format!("{:?}", without_secrets()));
+        let files = self.files.as_ref().filter(|_| node.tracks_files);
+        let files = files.and_then(|it| it.digest(&config, &node.typed.kind));
+        let digests = ConfigDigests {
+            arguments: Some(ConfigDigests::of_arguments(
+                now.type_name,
+                &arguments,
+                now.recorded_lifecycle,
+            )),
+            provider: provider
+                .as_ref()
+                .map(|it| ConfigDigests::of_provider(now.provider_key, it)),
+            files: files.map(|it| it.to_string()),
+            version: Some(now.provider_version.to_owned()),
+        };
+
         NodeDescription {
+            digests,
+            has_unknowns: hash.is_none(),
             digest: hash::sha256_hex(format!("{facts:?}").as_bytes()),
             against_record,
             has_other_version: causes
@@ -73,6 +101,11 @@ impl EvalState {
                 .any(|it| matches!(it, Reason::ProviderVersion(..))),
             config,
         }
+    }
+
+    /// Returns the names of the root's variables that a node reads, if the language can tell.
+    pub(crate) fn variables_of(&mut self, address: &Address) -> Option<Vec<String>> {
+        self.spec.evaluated()?.variables_of(address)
     }
 }
 

@@ -17,6 +17,7 @@ use crate::node::plan::shown_id;
 use crate::node::record::{GenerationChange, Writer};
 use crate::run::RunError;
 use crate::transaction::{Append, Write, WriteBack};
+use pravo_model::branch::WriteOrigin;
 use pravo_model::{
     Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, TouchedNode,
 };
@@ -368,7 +369,11 @@ impl Run<'_> {
         Writer {
             graph: &self.context.graph,
             txn: &self.work.txn,
-            commit: self.context.locker.holder().commit.as_ref(),
+            origin: WriteOrigin {
+                commit: self.context.locker.holder().commit.as_ref(),
+                edits: self.work.branch.as_deref(),
+            },
+            changes_object: self.work.target.change.action.is_change(),
             now: self.context.clock.now(),
             sensitive: &self.work.target.change.extras.sensitive,
             triggers: &self.triggers,

@@ -4,6 +4,7 @@ use crate::lock::Lock;
 use crate::node::ask::{Object, identity_of};
 use crate::transaction::Transaction;
 use actix::Addr;
+use pravo_model::branch::BranchEdits;
 use pravo_model::{Data, Record, TransactionId};
 use pravo_plan::normal::canonical;
 use pravo_plan::refreshed::rebase;
@@ -112,6 +113,8 @@ pub(crate) struct ApplyWork {
     pub(crate) target: ApplyTarget,
     /// True if the plan comes from a file.
     pub(crate) is_saved: bool,
+    /// The edits of the branch whose plan this is.
+    pub(crate) branch: Option<Arc<BranchEdits>>,
     /// The policies, if there are any.
     pub(crate) checker: Option<Arc<crate::graph::policy::PolicyChecker>>,
     /// The lock of the node. An answer that the plan carries has none.

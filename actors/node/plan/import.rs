@@ -11,6 +11,7 @@ use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::secrets::Secrets;
 use crate::transaction::Import;
+use pravo_model::branch::WriteOrigin;
 use pravo_model::{Operation, Record, Severity};
 use pravo_plan::{Reason, Triggers};
 use pravo_provider::ImportKey;
@@ -48,7 +49,8 @@ pub(super) async fn import(
     let writer = Writer {
         graph: &context.graph,
         txn: &work.txn,
-        commit: None,
+        origin: WriteOrigin::default(),
+        changes_object: false,
         now: work.now,
         sensitive: &[],
         triggers: &Triggers::default(),

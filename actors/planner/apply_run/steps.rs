@@ -141,6 +141,7 @@ impl ApplyRun<'_> {
         let work = ApplyWork {
             target: task.target.take()?,
             is_saved: self.is_saved,
+            branch: self.plan.branch.clone(),
             checker: self.checker.clone(),
             lock: self.locks.get(&task.address).cloned(),
             transaction: self.transaction.clone(),

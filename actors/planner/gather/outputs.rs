@@ -1,6 +1,6 @@
 //! Finds the outputs that a plan changes.
 
-use crate::branch::Branch;
+use crate::branch::{Branch, Scope};
 use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
@@ -82,12 +82,15 @@ async fn compare(
     }
 
     // An output that the branch removes has no declaration, so the loop below would not select it.
-    wanted.retain(|name, _| branch.is_none_or(|it| !it.outputs.contains(name)));
+    let declared = BTreeSet::from_iter(graph.outputs.iter().map(|it| it.address.as_str()));
+    wanted.retain(|name, _| {
+        declared.contains(name.as_str()) || branch.is_none_or(|it| !it.outputs.contains(name))
+    });
 
     let mut selected = BTreeSet::new();
     for (index, output) in graph.outputs.iter().enumerate() {
         let is_selected = match branch {
-            Some(branch) => is_of_branch(output, branch, graph, results),
+            Some(branch) => is_of_branch(output, branch, context, results),
             None => !reads_left_out(output, results),
         };
         if !is_selected {
@@ -149,16 +152,26 @@ async fn compare(
     })
 }
 
-/// Returns true if a branch edits an output, or changes what it reads.
+/// Returns true if an output belongs to the part that `-base` or `-skip-unmerged` selects.
 fn is_of_branch(
     output: &OutputDecl,
     branch: &Branch,
-    graph: &ResourceGraph,
+    context: &RunContext,
     results: &PlanResults,
 ) -> bool {
-    let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
-    branch.outputs.contains(output.address.as_str())
-        || read.any(|index| results.entries.get(index).is_some())
+    let name = output.address.as_str();
+    let mut read = output.dependencies.iter();
+    match &branch.scope {
+        Scope::Edits(_) => {
+            let mut read = read.filter_map(|it| context.graph.index(it));
+            branch.outputs.contains(name) || read.any(|index| results.entries.get(index).is_some())
+        }
+        Scope::Merged(scope) if branch.is_targeted_output(scope, name) => true,
+        Scope::Merged(_) => {
+            let has_values = |it| !results.left_out.contains(it) || results.stands_in(context, it);
+            !branch.is_foreign_output(name) && read.all(has_values)
+        }
+    }
 }
 
 fn reads_left_out(output: &OutputDecl, results: &PlanResults) -> bool {

@@ -1,5 +1,6 @@
 //! Finds the work that a plan leaves to a later plan.
 
+use crate::branch::Foreign;
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::graph::{ResourceGraph, undecided};
@@ -49,6 +50,10 @@ pub(super) async fn find(
             _ => Vec::new(),
         },
         left_out: results.left_out.iter().cloned().collect(),
+        waits_for_branches: context.findings.branch.as_ref().is_some_and(|branch| {
+            let mut left = results.foreign.values().chain(branch.values_left_alone());
+            left.any(Foreign::may_be_work)
+        }),
     })
 }
 

@@ -122,6 +122,9 @@ pub(super) fn count(
         .saturating_sub(summary.left_out + summary.held);
     summary.planned = if input.full { selected } else { changes.len() };
     summary.skipped = selected.saturating_sub(summary.planned);
+
+    let branch = context.findings.branch.as_ref();
+    summary.left_out += branch.map_or(0, |it| it.values_left_alone().count());
     summary
 }
 

@@ -1,7 +1,7 @@
 //! Plans only what a branch edits, and refuses it if that reaches the work of others.
 
 use super::PlanRun;
-use crate::branch::Branch;
+use crate::branch::{Branch, EditScope, Foreign, Scope};
 use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
 use pravo_model::Address;
@@ -10,10 +10,34 @@ use pravo_plan::{Plan, Reason};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
+    /// Looks for work of others that only the planned changes show. Returns true if there is any,
+    /// so that the nodes have to be planned again without it.
+    pub(super) async fn finds_more_foreign_work(&mut self) -> Result<bool, RunError> {
+        let context = self.context;
+        let Some(branch) = &context.findings.branch else {
+            return Ok(false);
+        };
+        if context.cancellation.is_set() {
+            return Ok(false);
+        }
+
+        let found = match &branch.scope {
+            Scope::Edits(scope) => self.changed_by_terraform(branch, scope).await?,
+            Scope::Merged(scope) => self.more_unmerged_work(branch, scope).await?,
+        };
+        let has_found = !found.is_empty();
+        self.found_foreign.extend(found);
+        Ok(has_found)
+    }
+
     /// Returns the nodes and records that a branch neither reaches nor needs. The work of others is
     /// among them, and is read as it is recorded.
-    pub(super) fn outside_of(&self, branch: &Branch) -> Result<BTreeSet<Address>, RunError> {
-        let is_foreign = |node: &Address| branch.foreign.contains_key(node);
+    pub(super) fn outside_of(
+        &self,
+        branch: &Branch,
+        scope: &EditScope,
+    ) -> Result<BTreeSet<Address>, RunError> {
+        let is_foreign = |node: &Address| self.results.foreign.contains_key(node);
         let all = self.needs();
         let mut needs = all.clone();
         needs.retain(|node, _| !is_foreign(node));
@@ -21,7 +45,7 @@ impl PlanRun<'_> {
             .values_mut()
             .for_each(|it| it.retain(|node| !is_foreign(node)));
 
-        let starts = branch.reached.iter().chain(&self.replaced);
+        let starts = scope.reached.iter().chain(&self.replaced);
         let starts = BTreeSet::from_iter(starts.filter(|node| !is_foreign(node)));
         let near = starts
             .iter()
@@ -48,17 +72,26 @@ impl PlanRun<'_> {
         let Some(branch) = &self.context.findings.branch else {
             return Ok(());
         };
-        let mut conflicts = self.reached_foreign(branch, plan).await?;
+        let Scope::Edits(scope) = &branch.scope else {
+            return Ok(());
+        };
+
+        let graph = &self.context.graph;
+        let reads_change = |index: usize| {
+            let mut dependencies = graph.nodes[index].dependencies.iter();
+            dependencies.any(|node| plan.expects.contains_key(node))
+        };
+        let mut conflicts = self.reached_foreign(branch, reads_change).await?;
 
         let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
         let uses = self.results.records.uses();
         let users = uses.users_of(destroyed.map(|it| &it.address));
         let has_record = |node: &&Address| self.results.records.get(node).is_some();
-        let foreign = branch.foreign.keys().filter(has_record);
+        let foreign = self.results.foreign.keys().filter(has_record);
         conflicts.extend(foreign.filter(|node| users.contains(node)));
 
         // The files of this checkout are then not those from which the answer was recorded.
-        let is_reader = |node| branch.file_readers.contains(node) && !branch.reached.contains(node);
+        let is_reader = |node| branch.may_read_files(node) && !scope.reached.contains(node);
         let differing = plan.changes.iter().filter(|change| {
             change.reasons.contains(&Reason::DataDiffers) && !change.extras.unused
         });
@@ -67,39 +100,37 @@ impl PlanRun<'_> {
         self.refuse_conflicts(branch, conflicts)
     }
 
-    /// Returns the nodes of others for which the planned values make a difference.
-    async fn reached_foreign<'a>(
+    /// Returns the nodes of others for which the planned values make a difference. Only those are
+    /// evaluated for whose indexes `reads_change` is true.
+    pub(super) async fn reached_foreign(
         &self,
-        branch: &'a Branch,
-        plan: &Plan,
-    ) -> Result<BTreeSet<&'a Address>, RunError> {
+        branch: &Branch,
+        reads_change: impl Fn(usize) -> bool,
+    ) -> Result<BTreeSet<&Address>, RunError> {
         let graph = &self.context.graph;
-        let reads_change = |index: &usize| {
-            let mut dependencies = graph.nodes[*index].dependencies.iter();
-            dependencies.any(|node| plan.expects.contains_key(node))
-        };
-        let readers = branch.foreign.iter().filter_map(|(node, digest)| {
-            let index = graph.index(node).filter(reads_change)?;
-            Some((index, (node, digest.as_ref()?)))
+        let readers = self.results.foreign.keys().filter_map(|node| {
+            let index = graph.index(node).filter(|it| reads_change(*it))?;
+            Some((index, node))
         });
-        let (indexes, before): (Vec<_>, Vec<_>) = readers.unzip();
+        let (indexes, nodes): (Vec<_>, Vec<_>) = readers.unzip();
 
-        let now = self.context.evaluator.ask(Describe(indexes)).await?;
-        let changed = before
-            .into_iter()
-            .zip(now)
-            .filter(|((_, was), is)| *was != is);
-        Ok(changed.map(|((node, _), _)| node).collect())
+        let planned = self.context.evaluator.ask(Describe(indexes)).await?;
+        let changed = nodes.into_iter().zip(planned);
+        let changed = changed.filter(|(node, it)| !branch.has_digest(node, &it.digest));
+        Ok(changed.map(|(node, _)| node).collect())
     }
 
-    fn refuse_conflicts(&self, branch: &Branch, nodes: BTreeSet<&Address>) -> Result<(), RunError> {
+    /// Fails if there are any nodes that the plan needs and others have changed.
+    pub(super) fn refuse_conflicts(
+        &self,
+        branch: &Branch,
+        nodes: BTreeSet<&Address>,
+    ) -> Result<(), RunError> {
         if nodes.is_empty() {
             return Ok(());
         }
-        let nodes = Vec::from_iter(nodes);
-        let records = nodes
-            .iter()
-            .filter_map(|it| Some(&self.results.records.get(it)?.value));
-        Err(branch.conflict(&nodes, records))
+        let unknown = Foreign::OF_UNKNOWN;
+        let describe = |node| (node, self.results.foreign.get(node).unwrap_or(&unknown));
+        Err(branch.conflict(nodes.into_iter().map(describe)))
     }
 }

@@ -184,7 +184,7 @@ impl PlanRun<'_> {
     ) -> BTreeMap<CommitRelation, Touched<'a>> {
         let changes = own.changes.iter().filter(|it| it.needs_consent());
         let branch = self.context.findings.branch.as_ref();
-        let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
+        let is_proven = |node| branch.is_some_and(|it| it.is_proven(node));
         let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
         let records = nodes.filter_map(|it| self.results.records.get(it));
         let stamped = records.filter_map(|it| Some((&it.addr, it.extras.commit.as_deref()?)));

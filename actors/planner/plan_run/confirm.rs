@@ -1,6 +1,7 @@
 //! Asks for a second opinion before a plan deletes or replaces a resource, or says "No changes".
 
 use super::PlanRun;
+use crate::branch::Scope;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
 use crate::run::{ErrorKind, RunError};
@@ -11,11 +12,12 @@ impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
     pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
-        let nodes = match &self.context.findings.branch {
-            // The records that a branch leaves out fit its text, except those of others.
-            Some(branch) => graph.checked_nodes(branch.foreign.keys(), |_| false),
-            None => graph.checked_nodes([], |node| self.results.left_out.contains(node)),
+        // The records that a branch leaves out fit its text, except those of others.
+        let scope = self.context.findings.branch.as_ref().map(|it| &it.scope);
+        let is_unchecked = |node: &Address| {
+            !matches!(scope, Some(Scope::Edits(_))) && self.results.left_out.contains(node)
         };
+        let nodes = graph.checked_nodes(self.results.foreign.keys(), is_unchecked);
         let Some(nodes) = nodes else {
             return Ok(Vec::new());
         };

@@ -84,16 +84,17 @@ impl PlanRun<'_> {
         let needed = graph
             .graph
             .needed(deciders.filter_map(|node| graph.index(node)));
-        let is_possible = |at: usize| !graph.undecided.holds(at) && !self.is_left_out(at);
+        let has_values = |at: usize| !self.is_left_out(at) || self.is_read_as_recorded(at);
+        let is_possible = |at: usize| !graph.undecided.holds(at) && has_values(at);
         let is_new = |at: usize| needed[at] && !self.answered[at] && is_possible(at);
         let is_wanted = |at: usize| needed[at] || self.answered[at] || round >= NARROW_ROUNDS;
         let scope = (0..needed.len()).map(|at| is_wanted(at) && is_possible(at));
         Ok((0..needed.len()).any(is_new).then(|| scope.collect()))
     }
 
-    /// Forgets all that was planned, because a read found that a deciding value has changed. No
-    /// record is read twice, so this ends.
-    async fn start_over(&mut self) -> Result<(), RunError> {
+    /// Forgets all that was planned, because a read found that a deciding value has changed, or
+    /// because more has to be left out. No record is read twice, so this ends.
+    pub(super) async fn start_over(&mut self) -> Result<(), RunError> {
         let discovered = self.context.evaluator.ask(StartOver).await??;
         self.errors.clear();
         self.can_wait.clear();

@@ -4,6 +4,7 @@
 //! everything that still uses the object.
 
 use super::PlanRun;
+use crate::branch::Scope;
 use crate::run::RunError;
 use pravo_model::Address;
 use pravo_plan::saved::{Selection, closure, reversed};
@@ -13,21 +14,44 @@ use std::collections::{BTreeMap, BTreeSet};
 impl PlanRun<'_> {
     /// Notes the nodes and records that this plan leaves out.
     pub(super) fn select(&mut self) -> Result<(), RunError> {
-        if let Some(branch) = &self.context.findings.branch {
-            let left_out = self.outside_of(branch)?;
-            return self.leave_out(left_out, "-base");
-        }
-
-        let command_hints = &self.context.graph.spelling.command_hints;
-        let (flag, names) = match &self.options.selection {
-            Selection::All => return Ok(()),
-            Selection::Only(names) => (command_hints.only(), names),
-            Selection::Except(names) => (command_hints.except(), names),
+        let Some(branch) = &self.context.findings.branch else {
+            return match &self.options.selection {
+                Selection::All => Ok(()),
+                _ => self.leave_out(self.unselected(&self.needs(), |_| true)?),
+            };
         };
 
-        let needs = self.needs();
+        self.results.foreign = branch.foreign.clone();
+        self.results.foreign.extend(self.found_foreign.clone());
+        match &branch.scope {
+            Scope::Edits(scope) => self.leave_out(self.outside_of(branch, scope)?),
+            Scope::Merged(scope) => self.leave_out_unmerged(branch, scope),
+        }
+    }
+
+    /// Returns the flag that selects the part of this plan.
+    fn selecting_flag(&self) -> &'static str {
+        let command_hints = &self.context.graph.spelling.command_hints;
+        match (&self.options.selection, &self.context.findings.branch) {
+            (Selection::All, Some(branch)) => branch.flag(),
+            (Selection::Except(_), _) => command_hints.except(),
+            _ => command_hints.only(),
+        }
+    }
+
+    /// Returns the nodes and records that `-only` or `-except` leaves out. An address for which
+    /// `is_node` is false selects none.
+    pub(super) fn unselected(
+        &self,
+        needs: &BTreeMap<Address, Vec<Address>>,
+        is_node: impl Fn(&Address) -> bool,
+    ) -> Result<BTreeSet<Address>, RunError> {
+        let (Selection::Only(names) | Selection::Except(names)) = &self.options.selection else {
+            return Ok(BTreeSet::new());
+        };
+
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
-        for name in names {
+        for name in names.iter().filter(|it| is_node(it)) {
             let below = needs
                 .keys()
                 .filter(|node| !node.is_group() && node.is_in(name.as_str()));
@@ -44,7 +68,7 @@ impl PlanRun<'_> {
                     .undeclared
                     .is_empty_block(name, &has_nodes)
             {
-                return Err(self.no_such_node(flag, name, needs.keys()));
+                return Err(self.no_such_node(self.selecting_flag(), name, needs.keys()));
             }
             named.extend(below);
             deciding.extend(containers.into_iter().flatten());
@@ -53,19 +77,19 @@ impl PlanRun<'_> {
         // `-only` takes along all that its nodes need. `-except` leaves out all that needs them.
         let left_out: BTreeSet<Address> = if matches!(self.options.selection, Selection::Only(_)) {
             named.extend(deciding);
-            let chosen = closure(named, &needs);
+            let chosen = closure(named, needs);
             needs
                 .keys()
                 .filter(|node| !chosen.contains(node))
                 .cloned()
                 .collect()
         } else {
-            closure(named, &reversed(&needs))
+            closure(named, &reversed(needs))
                 .into_iter()
                 .cloned()
                 .collect()
         };
-        self.leave_out(left_out, flag)
+        Ok(left_out)
     }
 
     /// Returns the error for an address that selects nothing. It may lack the key of a module.
@@ -91,17 +115,22 @@ impl PlanRun<'_> {
         ))
     }
 
-    fn leave_out(&mut self, mut left_out: BTreeSet<Address>, flag: &str) -> Result<(), RunError> {
+    pub(super) fn leave_out(&mut self, mut left_out: BTreeSet<Address>) -> Result<(), RunError> {
         left_out.retain(|node| !node.is_group());
 
         // Changes that an earlier round has planned stay in the plan.
         let graph = &self.context.graph;
-        left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
+        let is_planned = |node: &Address| {
+            graph.index(node).is_some_and(|index| self.answered[index])
+                && !self.results.left_out.contains(node)
+        };
+        left_out.retain(|node| !is_planned(node));
 
         if let Some(address) = self.replaced.iter().find(|at| left_out.contains(*at)) {
             return Err(RunError::failed(format!(
-                "-replace {}: {flag} leaves it out of the plan",
-                self.spell(address)
+                "-replace {}: {} leaves it out of the plan",
+                self.spell(address),
+                self.selecting_flag()
             )));
         }
         self.results.left_out = left_out;

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// The flags of `apply` that mean nothing for a saved plan.
-const FOR_NEW_PLANS: [&str; 8] = [
+const FOR_NEW_PLANS: [&str; 9] = [
     "base",
     "destroy",
     "full",
@@ -17,6 +17,7 @@ const FOR_NEW_PLANS: [&str; 8] = [
     "refresh",
     "refresh_only",
     "reserve",
+    "skip_unmerged",
 ];
 
 /// The headings in the help.
@@ -78,6 +79,10 @@ pub(crate) struct ScopeFlags {
     #[arg(long, value_name = "REF", conflicts_with_all = ["destroy", "only", "except"])]
     #[arg(help_heading = SELECTING)]
     base: Option<String>,
+    /// Leave alone what unmerged branches have applied, except the resources of --only
+    #[arg(long, conflicts_with_all = ["base", "destroy", "refresh_only"])]
+    #[arg(help_heading = SELECTING)]
+    skip_unmerged: bool,
     /// The flags that select a part.
     #[command(flatten)]
     part: SelectionFlags,
@@ -307,7 +312,7 @@ pub(crate) struct Apply {
     #[arg(help_heading = IN_CI)]
     pub(crate) stored: bool,
     /// The number of this CI pipeline; the job does nothing if a higher one has begun
-    #[arg(long, value_name = "N", conflicts_with_all = ["base", "destroy", "only", "except"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["base", "destroy", "only", "except", "skip_unmerged"])]
     #[arg(help_heading = IN_CI)]
     pub(crate) sequence: Option<u64>,
     /// Apply even if a newer commit or a higher --sequence has been applied
@@ -401,6 +406,7 @@ impl ScopeFlags {
         options.replace = joined(&self.replace);
         options.selection = self.part.selection();
         options.base = self.base.clone();
+        options.skip_unmerged = self.skip_unmerged;
         options
     }
 }

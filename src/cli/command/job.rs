@@ -28,7 +28,7 @@ pub(super) struct TrunkJob {
 
 impl ApplyExtent {
     pub(super) fn of_options(options: &PlanOptions) -> Self {
-        if options.base.is_some() || options.refresh_only {
+        if options.base.is_some() || options.skip_unmerged || options.refresh_only {
             Self::Outside
         } else if options.destroy || !matches!(options.selection, Selection::All) {
             Self::Part

@@ -3,6 +3,7 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
+use crate::run::BranchPart;
 use pravo_actors::{Options, RunGoal, RunPurpose, TrunkOptions, Waiting};
 use pravo_model::Address;
 use pravo_plan::Refresh;
@@ -38,6 +39,9 @@ pub struct PlanOptions {
     /// A branch or commit, as `-base` takes it. Only what the checkout has edited since it left
     /// that is planned.
     pub base: Option<String>,
+    /// If true, leaves alone what branches have applied that the checkout has not merged, as
+    /// `-skip-unmerged` does. The resources that [`Selection::Only`] names are taken back from them.
+    pub skip_unmerged: bool,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
@@ -97,6 +101,7 @@ impl Default for PlanOptions {
             replace: Vec::new(),
             selection: Selection::All,
             base: None,
+            skip_unmerged: false,
             policies: Vec::new(),
             lock_timeout: Duration::ZERO,
             family_timeout: FAMILY_TIMEOUT,
@@ -126,6 +131,13 @@ impl PlanOptions {
             ));
         }
 
+        let is_otherwise_scoped = self.base.is_some() || self.destroy || self.refresh_only;
+        if self.skip_unmerged && (is_otherwise_scoped || self.sequence.is_some()) {
+            return Err(Error::failed(
+                "-skip-unmerged does not go with -base, -destroy, -refresh-only or -sequence",
+            ));
+        }
+
         let asks_for_changes = self.destroy || self.full || !self.replace.is_empty();
         let is_of_commit = self.base.is_some() || self.sequence.is_some();
         if self.refresh_only
@@ -137,6 +149,14 @@ impl PlanOptions {
             ));
         }
         Ok(())
+    }
+
+    /// Returns the part of the root that git selects, if any.
+    pub(crate) fn branch_part(&self) -> Option<BranchPart<'_>> {
+        match &self.base {
+            Some(reference) => Some(BranchPart::EditsSince(reference)),
+            None => self.skip_unmerged.then_some(BranchPart::Merged),
+        }
     }
 
     /// Returns the way in which the plan gets along with other jobs, if it is that of a commit.

@@ -86,6 +86,20 @@ impl Git {
         })
     }
 
+    /// Returns the name of the branch that is checked out, if there is one.
+    pub(crate) fn current_branch(&self) -> Option<String> {
+        let text = self.text(&["symbolic-ref", "--quiet", "HEAD"]).ok()?;
+        Some(text.trim_end().strip_prefix("refs/heads/")?.to_owned())
+    }
+
+    /// Returns true if the clone lacks older commits.
+    ///
+    /// # Errors
+    /// Returns git's complaint.
+    pub(crate) fn is_shallow(&self) -> Result<bool, String> {
+        Ok(self.text(&["rev-parse", "--is-shallow-repository"])?.trim() == "true")
+    }
+
     /// Returns a command that changes nothing in the repository, and fetches nothing.
     fn command(&self) -> Command {
         let mut command = Command::new(&self.program);

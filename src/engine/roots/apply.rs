@@ -119,6 +119,11 @@ impl Previews<'_> {
                 "-base goes with -all only in a plan; apply the roots of a branch one at a time",
             ));
         }
+        if self.options.skip_unmerged {
+            return Err(Error::failed(
+                "-skip-unmerged goes with -all only in a plan; apply the roots one at a time",
+            ));
+        }
         if !self.options.purpose.can_be_applied() || self.options.read_only {
             return Err(Error::failed("these previews were made only to be shown"));
         }

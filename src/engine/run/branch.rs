@@ -1,68 +1,125 @@
-//! Reads a branch and its base with the same records, for a plan with `-base`.
+//! Evaluates a checkout with the records, for a plan with `-base` or `-skip-unmerged`.
 
-use super::commits;
+use super::commits::{self, SECRETS_FILE};
 use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
-use crate::platform::git::MergeBase;
-use pravo_actors::branch::{Branch, BranchWrites, CommitConfig};
-use pravo_actors::{CommitRelation, applied_records};
-use pravo_model::policy::Policies;
+use crate::platform::git::{MergeBase, checkout_of};
+use pravo_actors::applied_records;
+use pravo_actors::branch::{
+    Branch, ChangedFiles, CommitConfig, ConfigRole, MainCheckout, OutsideValues, Recorded,
+};
+use pravo_model::branch::BranchName;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
-use pravo_model::{Address, Diagnostic, Mode, Outputs, TransactionId};
-use pravo_spec::CachedConfig;
-use pravo_store::{Records, State};
-use std::collections::{BTreeMap, BTreeSet};
+use pravo_model::{Diagnostic, Mode, Outputs};
+use pravo_spec::{CachedConfig, Specified};
+use pravo_store::Records;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-/// The time by which the clock of a commit's author may be ahead of those that write the log.
-const CLOCK_SKEW: Duration = Duration::from_secs(2 * 3600);
+/// The part of a root that git selects for a plan.
+#[derive(Clone, Copy)]
+pub(crate) enum BranchPart<'a> {
+    /// The edits since the checkout has left this branch.
+    EditsSince(&'a str),
+    /// All but the work of branches that are not merged.
+    Merged,
+}
 
-/// The number of transactions in which the removal of a record is looked for.
-const RECENT_TRANSACTIONS: usize = 100;
-
-/// Returns the edits that the checkout has made since it left the branch `reference`.
-/// The specification is left as it is for the plan.
+/// Finds a part. The specification is left as it is for the plan.
 ///
 /// # Errors
-/// Fails if the base can't be found or read, or if others have changed what the branch edits.
-pub(super) fn compare(pending_run: &PendingRun<'_>, reference: &str) -> Result<Branch, Error> {
-    let context = pending_run.context;
-    let root = &pending_run.specification;
+/// Fails if git can't tell the part, or if others have changed what a branch edits.
+pub(super) fn find(pending_run: &PendingRun<'_>, part: BranchPart<'_>) -> Result<Branch, Error> {
     let state = &pending_run.opened.state;
-
-    let flag = format!("-base {}", one_line(reference));
-    let base = find_base(context, root, reference).map_err(|it| format!("{flag}: {it}"))?;
-    let records = &applied_records(&pending_run.loaded.records);
-
-    // The base gets the providers of the branch, whatever it asks for.
-    let read = |context: &Context, specification: CachedConfig| -> Result<CommitConfig, Error> {
-        let installed = commits::providers_for(context, root, &specification, records)?;
-        let (files, now) = (&base.origin.files, context.now());
-        Ok(CommitConfig::read(
-            Box::new(specification),
-            installed,
-            records,
-            files,
-            now,
-        )?)
+    let outputs = match pending_run.loaded.outputs() {
+        Some(outputs) => outputs.cloned(),
+        None => pending_run.context.wait(state.outputs())?,
     };
-    let own = read(context, context.cached_config()?)?;
+    let outputs: Outputs = outputs.unwrap_or_default();
+    let recorded = Recorded {
+        state,
+        records: &applied_records(&pending_run.loaded.records),
+        outputs: &outputs,
+    };
 
-    // What a planned output of another root reaches then differs between the two texts.
-    let recorded = context.without_planned_outputs();
-    let of_base = recorded.for_snapshot(Arc::clone(&base.snapshot));
-    let was = commits::load(&of_base).and_then(|found| {
-        let of_this_state = found.filter(|it| commits::have_same_state(context, root, it));
-        of_this_state.map(|it| read(&of_base, it)).transpose()
-    });
+    match part {
+        BranchPart::EditsSince(reference) => find_edits(pending_run, recorded, reference),
+        BranchPart::Merged => find_merged_work(pending_run, recorded),
+    }
+}
+
+fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Result<Branch, Error> {
+    let context = pending_run.context;
+    let (Some(commit), Some(top)) = (context.holder().commit, checkout_of(&context.root)) else {
+        return Err(Error::failed(
+            "-skip-unmerged needs a git checkout with a commit, to tell which branches are merged; \
+             run it in a clone of the main branch",
+        ));
+    };
+    let checkout = MainCheckout {
+        commit: commit.hash,
+        is_shallow: context
+            .git()
+            .is_shallow()
+            .map_err(|it| format!("-skip-unmerged: {it}"))?,
+        files: ChangedFiles {
+            top: top.to_owned(),
+            root: context.root.clone(),
+            edited: BTreeSet::new(),
+            outdated: BTreeSet::new(),
+        },
+        selection: pending_run.options.selection.clone(),
+    };
+
+    // A change that only follows a planned output of another root is no edit of this one.
+    let specification = context.without_planned_outputs().cached_config()?;
+    let (files, records) = (&checkout.files, recorded.records);
+    let own = evaluate(
+        pending_run,
+        context,
+        specification,
+        records,
+        files,
+        ConfigRole::Main,
+    )?;
+    context.wait(Branch::of_merged_work(
+        own,
+        checkout,
+        recorded,
+        context.ancestry(),
+    ))
+}
+
+fn find_edits(
+    pending_run: &PendingRun<'_>,
+    recorded: Recorded<'_>,
+    reference: &str,
+) -> Result<Branch, Error> {
+    let (context, records) = (pending_run.context, recorded.records);
+    let flag = format!("-base {}", one_line(reference));
+    let base = find_base(context, &pending_run.specification, reference);
+    let base = base.map_err(|it| format!("{flag}: {it}"))?;
+    let origin = &base.origin;
+
+    let mut specification = context.cached_config()?;
+    let outside = outside_values(context, &mut specification, &base);
+    let own = evaluate(
+        pending_run,
+        context,
+        specification,
+        records,
+        &origin.files,
+        ConfigRole::Branch,
+    )?;
+
+    let was = evaluate_base(pending_run, &base, records, &outside);
     base.snapshot
         .check()
         .map_err(|it| format!("{flag}: {it}"))?;
+    let commit = short_hash(&origin.base);
     let was = was.map_err(|error| {
-        let commit = short_hash(&base.commit);
         let summary = format!("{flag}: the commit {commit} can't be evaluated here:");
         let diagnostic = Diagnostic::error(summary).with_causes(error.diagnostics());
         let help = "this is an error of the base; plan without -base, which shows all that is not \
@@ -71,86 +128,68 @@ pub(super) fn compare(pending_run: &PendingRun<'_>, reference: &str) -> Result<B
     })?;
 
     // Without a base, each record would pass for the work of others, and no edit would show.
-    let is_of_branch = |commit: &str| base.origin.commits.contains(commit);
     let mut resources = records.values().filter(|it| it.mode == Mode::Managed);
-    if was.is_none() && !resources.all(|it| it.extras.commit.as_deref().is_some_and(is_of_branch)) {
+    if was.is_none() && !resources.all(|it| origin.has_written(it)) {
         let summary = format!(
-            "{flag}: the commit {} has no root for this state in this directory, but the state has \
-             resources",
-            short_hash(&base.commit)
+            "{flag}: the commit {commit} has no root for this state in this directory, but the \
+             state has resources"
         );
         let help = "plan without -base; rename a root or move its state in a commit of its own";
         return Err(Error::Failed(vec![
             Diagnostic::error(summary).with_help(help),
         ]));
     }
-    let was = was.unwrap_or_default();
 
-    let written = written_by_branch(context, state, &base, |outputs, policies| {
-        own.has_unexplained_differences(&was, records, outputs, policies)
-    })?;
-    Ok(Branch::between(
+    let was = was.unwrap_or_default();
+    context.wait(Branch::of_edits(
         was,
-        &own,
-        records,
-        &base.origin,
-        written,
-        |nodes| {
-            written_by_ancestors(context, state, &base, records, nodes)
-                .map_err(Error::into_run_error)
-        },
-    )?)
+        own,
+        base.origin,
+        recorded,
+        context.ancestry(),
+    ))
 }
 
-/// Returns the nodes whose records were last written by the base, by an ancestor of it, or never.
-/// An apply of uncommitted files is not the work of the commit that it names.
-fn written_by_ancestors(
-    context: &Context,
-    state: &State,
+/// Evaluates the base of a branch. Returns `None` if it has no root for this state.
+fn evaluate_base(
+    pending_run: &PendingRun<'_>,
     base: &MergeBase,
     records: &Records,
-    mut nodes: Vec<&Address>,
-) -> Result<BTreeSet<Address>, Error> {
-    let mut log = Vec::new();
-    if nodes.iter().any(|it| !records.contains_key(*it)) {
-        log =
-            context.wait(async { state.transactions(RECENT_TRANSACTIONS).await?.into_whole() })?;
-    }
+    outside: &OutsideValues,
+) -> Result<Option<CommitConfig>, Error> {
+    let (context, root) = (pending_run.context, &pending_run.specification);
 
-    // The commit of each last write, if it had one. Only the log knows who has removed a record.
-    let mut writers = BTreeMap::new();
-    for transaction in log.iter().rev() {
-        let commit = transaction.holder.commit.as_ref().filter(|it| !it.dirty);
-        let commit = commit.map(|it| it.hash.as_str());
-        writers.extend(transaction.changes.iter().map(|it| (&it.addr, commit)));
-    }
+    // All that a planned output of another root reaches then differs between the two texts.
+    let of_base = context
+        .without_planned_outputs()
+        .for_snapshot(Arc::clone(&base.snapshot));
+    let found = commits::load(&of_base)?.filter(|it| commits::have_same_state(context, root, it));
 
-    let recorded = Vec::from_iter(nodes.iter().filter_map(|it| records.get(*it)));
-    let transactions = recorded.iter().filter_map(|it| it.txn.clone()).collect();
-    let authors = context.wait(async { Ok::<_, Error>(state.authors(transactions).await) })?;
-    for record in recorded {
-        let author = record.txn.as_ref().and_then(|it| authors.get(it));
-        let is_dirty = author.is_some_and(|it| it.commit.as_ref().is_some_and(|it| it.dirty));
-        let commit = record.extras.commit.as_deref().filter(|_| !is_dirty);
-        writers.insert(&record.addr, commit);
-    }
+    let (files, role) = (&base.origin.files, ConfigRole::Base(outside));
+    found
+        .map(|it| evaluate(pending_run, &of_base, it, records, files, role))
+        .transpose()
+}
 
-    let commits = BTreeSet::from_iter(nodes.iter().filter_map(|it| *writers.get(it)?));
-    let commits = Vec::from_iter(commits.into_iter().filter(|it| *it != base.commit));
-    let mut ancestors = BTreeSet::from([base.commit.as_str()]);
-    if !commits.is_empty() {
-        let related = commits
-            .iter()
-            .zip(context.ancestry().relations(&base.commit, &commits));
-        ancestors
-            .extend(related.filter_map(|(it, is)| (is == CommitRelation::Older).then_some(it)));
-    }
-
-    nodes.retain(|node| match writers.get(node) {
-        Some(commit) => commit.is_some_and(|it| ancestors.contains(it)),
-        None => true,
-    });
-    Ok(nodes.into_iter().cloned().collect())
+/// Evaluates a specification with the providers of the checkout, whatever it asks for.
+fn evaluate(
+    pending_run: &PendingRun<'_>,
+    context: &Context,
+    specification: CachedConfig,
+    records: &Records,
+    files: &ChangedFiles,
+    role: ConfigRole<'_>,
+) -> Result<CommitConfig, Error> {
+    let installed =
+        commits::providers_for(context, &pending_run.specification, &specification, records)?;
+    Ok(CommitConfig::read(
+        Box::new(specification),
+        installed,
+        records,
+        files,
+        role,
+        context.now(),
+    )?)
 }
 
 fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<MergeBase, String> {
@@ -159,32 +198,53 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
 
     let git = context.git();
     let bases = &context.command_inputs.bases;
-    let base = bases.find(&git, &context.root, reference)?;
+    let mut base = bases.find(&git, &context.root, reference)?;
     commits::refuse_generated_sources(context, root, |it| base.snapshot.shares(it))
         .map_err(with_advice)?;
+
+    let name = context
+        .given_branch()
+        .or_else(|| base.current_branch.clone());
+    base.origin.name = name.map(|name| BranchName {
+        name,
+        actor: context.holder().who().to_owned(),
+    });
     Ok(base)
 }
 
-/// Looks up in the log what commits of the branch were the last to write, if `is_needed` says so
-/// for the recorded outputs and policies.
-fn written_by_branch(
+/// Returns the values that come from a flag, the environment or a file that git does not have.
+fn outside_values(
     context: &Context,
-    state: &State,
+    specification: &mut CachedConfig,
     base: &MergeBase,
-    is_needed: impl FnOnce(&Outputs, &Policies) -> bool,
-) -> Result<BranchWrites, Error> {
-    let Some(began) = base.began else {
-        return Ok(BranchWrites::default());
+) -> OutsideValues {
+    let files = &base.origin.files;
+    let is_outside = |path: &str| {
+        files
+            .path_of(path)
+            .is_none_or(|it| base.snapshot.shares(&it))
     };
-    let outputs = context.wait(state.outputs())?.unwrap_or_default();
-    if !is_needed(&outputs, &context.wait(state.policies())?) {
-        return Ok(BranchWrites::default());
+
+    if let Some(folder) = specification.evaluated().and_then(|it| it.as_terraform()) {
+        let assigned = folder.evaluation().configuration().assigned_variables();
+        let outside = assigned.filter(|(_, file)| file.is_none_or(is_outside));
+        return OutsideValues {
+            variables: outside.map(|(name, _)| name.to_owned()).collect(),
+            of_any_node: None,
+        };
     }
 
-    let pending_run = TransactionId::bound(began.min(context.now()), CLOCK_SKEW);
-    let log = context.wait(async {
-        let ids = state.transaction_ids_after(&pending_run).await?;
-        state.some_transactions(&ids).await.into_whole()
-    })?;
-    Ok(BranchWrites::by(&base.origin.commits, &log))
+    // In CUE any resource may use them, so they count only if the branch edits a file that they may
+    // be made from.
+    let has_secrets = is_outside(SECRETS_FILE);
+    let name = match (has_secrets, context.tags.is_empty()) {
+        _ if files.edited.is_empty() => None,
+        (true, _) => Some(format!("values such as those of {SECRETS_FILE}")),
+        (false, false) => Some("values such as those of -t".to_owned()),
+        (false, true) => None,
+    };
+    OutsideValues {
+        variables: BTreeSet::new(),
+        of_any_node: name,
+    }
 }

@@ -120,7 +120,7 @@ impl<'a> PendingRun<'a> {
         }
 
         let branch = match self.mode {
-            StartMode::Branch(reference) => Some(branch::compare(self, reference)?),
+            StartMode::Branch(part) => Some(branch::find(self, part)?),
             _ => None,
         };
         let skipped = if is_of_commit {

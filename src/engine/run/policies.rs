@@ -174,6 +174,11 @@ impl Run {
             plan = self.with_policy_changes(plan, &recorded)?;
         }
 
+        let edits = self.session().branch().and_then(|it| it.edits_of(&plan));
+        let name = edits.as_ref().map(|it| it.branch.name.clone());
+        plan.header.branch = name.or_else(|| self.context.given_branch());
+        plan.branch = edits.map(Arc::new);
+
         self.name_authors_of_removed_work(&mut plan, &recorded)?;
         Ok(plan)
     }

@@ -131,10 +131,17 @@ impl PlanStore {
         let bytes = context.wait(self.state().plan_bytes(summary))?;
         let mut saved =
             SavedPlanData::parse(&bytes).map_err(|problem| format!("{} {problem}", summary.id))?;
-        // The signature covers the actor only through the plan.
-        if self.seal.is_some() && saved.plan.header.actor != summary.actor {
+
+        // The signature covers these only through the plan.
+        let header = &saved.plan.header;
+        let labels = [
+            ("actor", &header.actor, &summary.actor),
+            ("branch", &header.branch, &summary.branch),
+        ];
+        let altered = labels.iter().find(|(_, signed, listed)| signed != listed);
+        if let Some((label, ..)) = altered.filter(|_| self.seal.is_some()) {
             return Err(Error::failed(format!(
-                "{} was altered: its summary names another actor; store the plan again",
+                "{} was altered: its summary names another {label}; store the plan again",
                 summary.id
             )));
         }

@@ -7,9 +7,8 @@ use crate::error::Error;
 use crate::run::Checkout;
 use crate::state::Listing;
 use pravo_actors::{PolicyChecker, PolicyResult};
-use pravo_model::Diagnostic;
-use pravo_model::policy::{Demand, Policies, Role};
-use pravo_plan::{Plan, PlanMode};
+use pravo_model::policy::{Demand, Policies};
+use pravo_plan::Plan;
 use pravo_store::Records;
 use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
 
@@ -41,54 +40,8 @@ impl StoredPlans {
         self.compare_all(all, &Baseline::default())
     }
 
-    /// Returns the ID of the plan to apply from this checkout: of those that fit it, have the given
-    /// values of its variables and were stored by the caller's key, the newest with the fewest
-    /// approvals missing. If none fits, it is the one that was applied from this commit.
-    ///
-    /// # Errors
-    /// Returns [`Error::Stale`] if there is no such plan.
-    pub fn for_checkout(&self) -> Result<String, Error> {
-        let member = self
-            .store
-            .seal
-            .as_ref()
-            .map(|it| it.acting_as(Role::Writer));
-        let key = member.transpose()?.map(|it| it.key);
-        let mut own = self.list(true)?.found;
-        own.retain(|it| it.summary.key == key && it.summary.mode == PlanMode::Apply.as_str());
-
-        let commit = self.context.holder().commit.filter(|it| !it.dirty);
-        let fitting = own.iter().filter(|it| it.fits() == Some(true));
-        if let Some(best) = fitting.min_by_key(|it| it.missing) {
-            return Ok(best.id.clone());
-        }
-
-        let last = own
-            .iter()
-            .find(|it| commit.is_some() && it.commit == commit);
-        match last.filter(|it| matches!(it.status, PlanStatus::Applied(_))) {
-            Some(applied) if self.has_given_values(applied)? => Ok(applied.id.clone()),
-            _ => Err(self.none_fits(last)),
-        }
-    }
-
-    /// Returns the error for a checkout without a plan. `last` is the newest one of its commit.
-    fn none_fits(&self, last: Option<&Review>) -> Error {
-        let mut error = Diagnostic::error(format!(
-            "no stored plan fits this checkout and the state; {} says why, and {} makes a new one",
-            self.context.command("plan list"),
-            self.context.command("plan --store")
-        ));
-        if let Some(review) = last {
-            for cause in review.causes(&self.context.spelling()) {
-                error.add_cause("", Diagnostic::error(format!("{}: {cause}", review.id)));
-            }
-        }
-        Error::Stale(vec![error])
-    }
-
     /// Returns true if a plan was made with the values that this command gives its variables.
-    fn has_given_values(&self, review: &Review) -> Result<bool, Error> {
+    pub(super) fn has_given_values(&self, review: &Review) -> Result<bool, Error> {
         let Self { context, store } = self;
         let saved = store.read(context, &review.summary, &review.progress)?;
         let checkout = Checkout::load(context, &Records::new(), false)?;

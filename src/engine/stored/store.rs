@@ -1,5 +1,6 @@
 //! Stores a plan, and warns of stored plans that overlap with a new one.
 
+use super::choice::PlanOrigin;
 use super::{PlanStore, authors};
 use crate::context::Context;
 use crate::document::PlanDocument;
@@ -117,6 +118,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         coauthors: Vec::new(),
         authors: None,
         reason: header.reason,
+        branch: header.branch,
         commit: header.commit,
         reserves: false,
         command: header.command,
@@ -145,7 +147,8 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
     }
 }
 
-/// Returns a warning for each other open stored plan that changes a resource of this plan.
+/// Returns a warning for each open stored plan of another pull request that changes a resource of
+/// this plan.
 pub(crate) fn overlaps(
     context: &Context,
     locker: &Locker,
@@ -163,6 +166,7 @@ pub(crate) fn overlaps(
         return Vec::new();
     }
 
+    let origin = PlanOrigin::of_header(&document.plan().header);
     let mut warnings = Vec::new();
     let look = async {
         let catalog = locker.state().plan_catalog().await?;
@@ -170,6 +174,7 @@ pub(crate) fn overlaps(
         for other in &catalog.plans {
             let summary = &other.summary;
             if document.id.as_ref() == Some(&summary.id)
+                || origin.is_same_request(PlanOrigin::of_summary(summary))
                 || !summary.counted().any(|addr| own.contains(addr))
             {
                 continue;

@@ -52,11 +52,13 @@ fn created() -> Change {
 fn plan() -> Plan {
     Plan {
         scoped_reads: None,
+        branch: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: PlanHeader {
             syntax: pravo_model::Syntax::Cue,
             user: None,
+            branch: None,
             host: None,
             created: "2026-01-01T00:00:00Z".into(),
             command: "pravo plan".into(),

@@ -31,11 +31,13 @@ fn plan() -> Plan {
     ];
     Plan {
         scoped_reads: None,
+        branch: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: PlanHeader {
             syntax: pravo_model::Syntax::Cue,
             user: None,
+            branch: None,
             host: None,
             created: String::new(),
             command: String::new(),

@@ -35,6 +35,9 @@ pub struct Summary {
     /// The value of `--reason`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The name of the branch that it was stored under.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
     /// The git commit that it was made from.
     #[serde(flatten)]
     pub commit: Option<Commit>,

@@ -57,7 +57,17 @@ impl fmt::Debug for Assignment {
 pub(crate) enum Given {
     /// The text of a flag or of an environment variable.
     Text(Source),
-    Expression(Expression),
+    /// An expression, with the path of its file of values if it is in one.
+    Expression(Expression, Option<String>),
+}
+
+impl Given {
+    fn file(&self) -> Option<&str> {
+        match self {
+            Self::Text(_) => None,
+            Self::Expression(_, path) => path.as_deref(),
+        }
+    }
 }
 
 impl Configuration {
@@ -85,6 +95,8 @@ impl Configuration {
                 _ => given.map(|it| it.value_for(variable)),
             };
             self.values.push(value);
+            self.value_files
+                .push(given.and_then(Given::file).map(str::to_owned));
             if from_flag.is_none() && from_files.contains_key(&variable.name) {
                 self.from_automatic_files.push(variable.name.clone());
             }
@@ -114,7 +126,8 @@ impl Configuration {
                         if let Err(error) = self.check_declared(&argument.name) {
                             self.warnings.push(error.about(path).into_warning());
                         }
-                        given.insert(argument.name, Given::Expression(argument.value));
+                        let value = Given::Expression(argument.value, Some(path.clone()));
+                        given.insert(argument.name, value);
                     }
                 }
             }
@@ -182,6 +195,16 @@ impl Configuration {
         unassigned
             .map(|(variable, _)| variable.name.as_str())
             .collect()
+    }
+
+    /// Returns each variable of the root that was given a value, with the path of the file that has
+    /// it. A flag and the environment have none.
+    pub fn assigned_variables(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+        let sources = self.values.iter().zip(&self.value_files);
+        let variables = self.text(ROOT).variables.iter().zip(sources);
+        variables
+            .filter(|(_, (value, _))| value.is_some())
+            .map(|(variable, (_, file))| (variable.name.as_str(), file.as_deref()))
     }
 
     /// Returns the names of the variables whose `TF_VAR_` has another value than they have,
@@ -305,7 +328,7 @@ impl Given {
     pub(crate) fn untyped(&self) -> Result<Value> {
         match self {
             Self::Text(source) => Ok(source.text().into()),
-            Self::Expression(expression) => constant(expression),
+            Self::Expression(expression, _) => constant(expression),
         }
     }
 
@@ -315,7 +338,7 @@ impl Given {
                 (source.text().into(), source.span(&(0..0)))
             }
             Self::Text(source) => (constant(&Expression::parse(source)?)?, source.span(&(0..0))),
-            Self::Expression(expression) => (constant(expression)?, expression.span()),
+            Self::Expression(expression, _) => (constant(expression)?, expression.span()),
         };
         variable.accept(&value).map_err(|error| error.at(span))
     }

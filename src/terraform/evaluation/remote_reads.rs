@@ -5,9 +5,9 @@ use crate::configuration::ROOT;
 use crate::host::{RemoteBlock, RemoteState};
 use crate::module::names::Item;
 use crate::module::resource::Category;
-use crate::program::graph::{Need, Symbol};
+use crate::program::graph::Symbol;
 use pravo_model::OutputNames;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 impl Evaluation {
     /// Returns each instance of a `terraform_remote_state`, and each such block that may still get
@@ -67,21 +67,9 @@ impl Evaluation {
     /// Returns the outputs that an item reads through no resource, by their blocks.
     fn outputs_reaching(&self, reader: Symbol) -> FxHashMap<Symbol, OutputNames> {
         let mut found = FxHashMap::<_, OutputNames>::default();
-        let mut seen = FxHashSet::default();
-
-        let mut open = vec![reader];
-        while let Some(symbol) = open.pop() {
+        for symbol in self.program.graph.sources(self.configuration(), reader) {
             for (block, names) in self.program.outputs_read.get(&symbol).into_iter().flatten() {
                 found.entry(*block).or_default().merge(names);
-            }
-            for used in self.program.graph.uses(symbol) {
-                let category = used.symbol.category(self.configuration());
-                if used.need != Need::Changes
-                    && !category.is_some_and(Category::has_record)
-                    && seen.insert(used.symbol)
-                {
-                    open.push(used.symbol);
-                }
             }
         }
         found

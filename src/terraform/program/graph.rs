@@ -103,6 +103,28 @@ impl Symbol {
 }
 
 impl Graph {
+    /// Returns an item, and all whose values it reads through no resource.
+    pub(crate) fn sources(
+        &self,
+        configuration: &Configuration,
+        reader: Symbol,
+    ) -> FxHashSet<Symbol> {
+        let mut found = FxHashSet::from_iter([reader]);
+        let mut open = vec![reader];
+        while let Some(symbol) = open.pop() {
+            for used in self.uses(symbol) {
+                let category = used.symbol.category(configuration);
+                if used.need != Need::Changes
+                    && !category.is_some_and(Category::has_record)
+                    && found.insert(used.symbol)
+                {
+                    open.push(used.symbol);
+                }
+            }
+        }
+        found
+    }
+
     pub(super) fn new(configuration: &Configuration, uses: Uses) -> Result<Self> {
         let order = sorted(configuration, &uses)?;
         let mut graph = Self::default();

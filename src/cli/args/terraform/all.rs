@@ -23,6 +23,9 @@ const REFUSED: [&str; 13] = [
     "ttl",
 ];
 
+/// The flags that go with many roots only in a plan.
+const FOR_PREVIEWS: [&str; 2] = ["base", "skip-unmerged"];
+
 /// The words that name roots.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RootNames {
@@ -55,9 +58,10 @@ impl RootNames {
                 matches!(rest.last(), Some(Word::Flag(flag, None)) if flag.ends_with("-refresh"));
             match &word {
                 Word::Flag(flag, _)
-                    if command == "apply" && flag.trim_start_matches('-') == "base" =>
+                    if command == "apply"
+                        && FOR_PREVIEWS.contains(&flag.trim_start_matches('-')) =>
                 {
-                    return Err(refusal("apply -base"));
+                    return Err(refusal(&format!("apply -{}", flag.trim_start_matches('-'))));
                 }
                 Word::Flag(flag, value) if self.take_flag(flag, value.as_deref())? => {}
                 Word::Argument(text) if follows_refresh || text == "--" => rest.push(word),

@@ -1,8 +1,7 @@
 //! Finds the commit that a branch started from, and what the branch has changed since.
 
-use super::{Git, Snapshot, is_source, parse_time};
+use super::{Git, Snapshot, is_source};
 use pravo_actors::branch::{BranchOrigin, ChangedFiles};
-use pravo_model::Time;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::path::{Path, PathBuf};
@@ -11,10 +10,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The merge base of a checkout and another branch.
 #[derive(Clone)]
 pub(crate) struct MergeBase {
-    pub(crate) commit: String,
+    /// The difference between the two. The caller adds the name of the branch.
     pub(crate) origin: BranchOrigin,
-    /// The time of the branch's oldest commit, if it has any.
-    pub(crate) began: Option<Time>,
+    /// The branch that is checked out, unless that is a bare commit.
+    pub(crate) current_branch: Option<String>,
     pub(crate) snapshot: Arc<Snapshot>,
 }
 
@@ -59,8 +58,7 @@ impl MergeBase {
              history",
         )?;
 
-        let lines = git.text(&["rev-list", "--timestamp", &format!("{commit}..HEAD")])?;
-        let commits = lines.lines().filter_map(|line| line.split_once(' '));
+        let commits = git.text(&["rev-list", &format!("{commit}..HEAD")])?;
         let other_files = |names: Vec<String>| {
             let others = names.into_iter().filter(|name| !is_source(Path::new(name)));
             others.map(|name| top.join(name)).collect()
@@ -75,17 +73,15 @@ impl MergeBase {
         let snapshot = super::Snapshots::default().of(&git, &commit);
         Ok(Self {
             snapshot: snapshot.map_err(|it| format!("{it}; plan without -base"))?,
-            began: commits
-                .clone()
-                .filter_map(|(time, _)| parse_time(time))
-                .min(),
+            current_branch: git.current_branch(),
             origin: BranchOrigin {
                 reference: reference.to_owned(),
                 is_current: commit == other,
-                commits: commits.map(|(_, hash)| hash.to_owned()).collect(),
+                base: commit,
+                commits: commits.lines().map(str::to_owned).collect(),
+                name: None,
                 files,
             },
-            commit,
         })
     }
 }

@@ -47,8 +47,7 @@ impl History {
                 &["rev-list", "--ancestry-path", &not_own, "--stdin"],
                 &present,
             )?;
-            let is_shallow = self.lines(&["rev-parse", "--is-shallow-repository"], &[])?;
-            is_whole = is_shallow.contains("false");
+            is_whole = !self.git.is_shallow().ok()?;
         }
 
         let relation = |hash: &str| match (outside.contains(hash), newer.contains(hash)) {

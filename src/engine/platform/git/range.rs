@@ -111,7 +111,7 @@ impl Range {
         list.extend(base.as_ref().map(|_| "--ancestry-path"));
         let lines = git.text(&list)?;
 
-        let is_cut = git.is_shallow()
+        let is_cut = git.is_shallow().unwrap_or(true)
             && git
                 .hash(&["rev-list", "-1", "--max-parents=0", &revisions])
                 .is_some();
@@ -210,10 +210,6 @@ impl Git {
         Ok(diffs)
     }
 
-    fn is_shallow(&self) -> bool {
-        self.text(&["rev-parse", "--is-shallow-repository"]) != Ok("false\n".to_owned())
-    }
-
     /// Tries once to fetch some commits with their history. It moves no branch, and asks nobody.
     fn fetch(&self, commits: Vec<String>) {
         let mut tried = self
@@ -238,7 +234,11 @@ impl Git {
                 "--no-auto-gc",
                 "--no-recurse-submodules",
             ])
-            .args(self.is_shallow().then(|| format!("--deepen={FETCH_DEPTH}")))
+            .args(
+                self.is_shallow()
+                    .unwrap_or(false)
+                    .then(|| format!("--deepen={FETCH_DEPTH}")),
+            )
             .args(["--end-of-options", remote])
             .args(commits)
             .env("GIT_TERMINAL_PROMPT", "0")

@@ -1,0 +1,369 @@
+//! Collects the evidence on each resource, output and policy that differs somewhere.
+
+use super::commit_config::{NodeSummary, after_moves, digest_of_output, digest_of_rule};
+use super::foreign::Foreign;
+use super::owner::{Evidence, Owner, Position, Writer, owner};
+use super::writers::{History, LastWrite, search_log};
+use super::{ChangedFiles, CommitConfig, Item};
+use crate::evaluator::state::ConfigMatch;
+use crate::run::RunError;
+use pravo_model::branch::{ConfigDigests, MergeStatus};
+use pravo_model::{Address, Mode, Outputs, Record, TransactionId};
+use pravo_store::{Records, State};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The number of transactions in which a plan with `-base` looks for a write that no record names.
+pub(super) const LOG_LIMIT_OF_BRANCH: usize = 200;
+
+/// The same for `-skip-unmerged`, which runs less often, and would undo a write that it misses.
+pub(super) const LOG_LIMIT_OF_MAIN: usize = 1000;
+
+/// A state, with the parts of it that the plan starts from.
+#[derive(Clone, Copy)]
+pub struct Recorded<'a> {
+    /// The state.
+    pub state: &'a State,
+    /// Its records, without the moves and imports that no apply has confirmed.
+    pub records: &'a Records,
+    /// Its outputs.
+    pub outputs: &'a Outputs,
+}
+
+/// The two texts of a comparison, which are the same one for `-skip-unmerged`.
+#[derive(Clone, Copy)]
+pub(super) struct Texts<'a> {
+    pub(super) base: &'a CommitConfig,
+    pub(super) own: &'a CommitConfig,
+    pub(super) files: &'a ChangedFiles,
+    pub(super) position: Position,
+}
+
+/// One item that is edited, or that differs from the state.
+pub(super) struct Case {
+    pub(super) evidence: Evidence,
+    /// Its last write, if that is known.
+    write: Option<LastWrite>,
+    recorded: Option<ConfigDigests>,
+    /// The transaction that has written its record.
+    txn: Option<TransactionId>,
+    is_data: bool,
+}
+
+/// The differences between a checkout, its base and the state.
+pub(super) struct Comparison {
+    pub(super) cases: BTreeMap<Item, Case>,
+    /// The items whose last writes may be older than the part of the log that was read.
+    pub(super) beyond_log: Vec<Item>,
+    /// The addresses that branches have moved resources to, by the former ones.
+    moves: BTreeMap<Address, Address>,
+}
+
+impl Comparison {
+    /// Compares two texts with a state, and finds the writer of each difference.
+    pub(super) async fn new(
+        texts: Texts<'_>,
+        recorded: Recorded<'_>,
+        history: &History,
+    ) -> Result<Self, RunError> {
+        let records = after_moves(recorded.records, &texts.own.moves);
+        let mut comparison = Self {
+            cases: BTreeMap::new(),
+            beyond_log: Vec::new(),
+            moves: BTreeMap::new(),
+        };
+        comparison.add_nodes(texts, &records);
+        comparison.add_outputs(texts, recorded.outputs);
+        comparison.add_policies(texts, recorded.state).await?;
+
+        comparison.ask_log(texts, recorded.state).await?;
+        comparison.find_writers(texts, history);
+        comparison.follow_unmerged_edits(texts.base);
+
+        // The record of a data source names no commit.
+        let uses_value = |_: &Item, case: &Case| case.is_data && case.evidence.uses_outside_value;
+        comparison
+            .ask_transactions(recorded.state, history, uses_value)
+            .await;
+        Ok(comparison)
+    }
+
+    /// Returns the items that have one of some owners.
+    pub(super) fn owned_by(&self, owners: &[Owner]) -> impl Iterator<Item = (&Item, &Case)> {
+        self.cases
+            .iter()
+            .filter(|(_, case)| owners.contains(&case.owner()))
+    }
+
+    /// Returns the moves of other branches that the checkout lacks.
+    pub(super) fn foreign_moves(&self, own: &CommitConfig) -> BTreeMap<Address, Address> {
+        let is_foreign = |address: &Address| {
+            let case = self.cases.get(&Item::Node(address.clone()));
+            case.is_some_and(|it| {
+                matches!(it.owner(), Owner::Others | Owner::Unclear | Owner::Both)
+            })
+        };
+        let mut moves = self.moves.clone();
+        moves.retain(|from, to| own.nodes.contains_key(from) && is_foreign(to));
+        moves
+    }
+
+    /// Takes the writers of some records from their transactions. Only those say if an apply had
+    /// uncommitted files, and so is not the work of the commit that it names.
+    pub(super) async fn ask_transactions(
+        &mut self,
+        state: &State,
+        history: &History,
+        is_wanted: impl Fn(&Item, &Case) -> bool,
+    ) {
+        let wanted = self
+            .cases
+            .iter_mut()
+            .filter(|(item, case)| is_wanted(item, case));
+        let wanted = Vec::from_iter(wanted.map(|(_, case)| case));
+        let ids = BTreeSet::from_iter(wanted.iter().filter_map(|it| it.txn.clone()));
+        if ids.is_empty() {
+            return;
+        }
+
+        let authors = state.authors(ids).await;
+        for case in wanted {
+            let author = case.txn.as_ref().and_then(|it| authors.get(it));
+            let commit = author.and_then(|it| it.commit.clone());
+            if case.is_data {
+                let write = LastWrite {
+                    commit,
+                    branch: None,
+                };
+                case.evidence.writer = history.writer(&write, None, None);
+            } else if commit.is_some_and(|it| it.dirty) {
+                case.evidence.writer = Writer::Outside;
+            }
+        }
+    }
+
+    fn add_nodes(&mut self, texts: Texts<'_>, records: &Records) {
+        let declared = texts.base.nodes.keys().chain(texts.own.nodes.keys());
+        for address in BTreeSet::from_iter(declared.chain(records.keys())) {
+            let record = records.get(address).map(|stored| &stored.value);
+            let (was, is) = (texts.base.nodes.get(address), texts.own.nodes.get(address));
+            let evidence = evidence_of_node(texts, was, is, record);
+            let is_settled = evidence.own == ConfigMatch::Same && !evidence.is_edited;
+            if is_settled && is.is_none_or(|it| !it.has_other_version && !it.names_outdated_file) {
+                continue;
+            }
+
+            let moved_from = record.and_then(|it| it.branch_note()?.moved_from.clone());
+            let moved_from = moved_from.filter(|it| !records.contains_key(it));
+            self.moves
+                .extend(moved_from.map(|from| (from, address.clone())));
+
+            let mode = record.map(|it| it.mode).or(is.or(was).map(|it| it.mode));
+            let case = Case {
+                evidence,
+                write: record.map(LastWrite::of_record),
+                recorded: record.map(ConfigDigests::of),
+                txn: record.and_then(|it| it.txn.clone()),
+                is_data: mode == Some(Mode::Data),
+            };
+            self.cases.insert(Item::Node(address.clone()), case);
+        }
+    }
+
+    fn add_outputs(&mut self, texts: Texts<'_>, recorded: &Outputs) {
+        let declared = texts.base.outputs.keys().chain(texts.own.outputs.keys());
+        for name in BTreeSet::from_iter(declared.chain(recorded.0.keys())) {
+            let is_unknown = |config: &CommitConfig| {
+                config.outputs.contains_key(name) && config.known_output(name).is_none()
+            };
+            let is_edited = texts.base.outputs.get(name) != texts.own.outputs.get(name);
+            let digest = recorded.0.get(name).map(|it| digest_of_output(name, it));
+            self.add_value(
+                texts,
+                Item::Output(name.clone()),
+                digest,
+                is_edited,
+                is_unknown,
+            );
+        }
+    }
+
+    async fn add_policies(&mut self, texts: Texts<'_>, state: &State) -> Result<(), RunError> {
+        let recorded = state.policies().await?;
+        let declared = texts.base.rules.keys().chain(texts.own.rules.keys());
+        for address in BTreeSet::from_iter(declared.chain(recorded.keys())) {
+            let is_edited = texts.base.rules.get(address) != texts.own.rules.get(address);
+            let rule = recorded.get(address).and_then(|it| it.in_force());
+            let digest = rule.as_ref().map(digest_of_rule);
+            self.add_value(
+                texts,
+                Item::Policy(address.clone()),
+                digest,
+                is_edited,
+                |_| false,
+            );
+        }
+        Ok(())
+    }
+
+    /// Adds an output or a policy, unless the texts and the state agree on it.
+    fn add_value(
+        &mut self,
+        texts: Texts<'_>,
+        item: Item,
+        digest: Option<String>,
+        is_edited: bool,
+        is_unknown: impl Fn(&CommitConfig) -> bool,
+    ) {
+        let recorded = digest.map(ConfigDigests::only);
+        let compare = |config: &CommitConfig| match config.digests_of(&item) {
+            _ if is_unknown(config) => ConfigMatch::Unknown,
+            declared if declared == recorded => ConfigMatch::Same,
+            _ => ConfigMatch::Differs,
+        };
+        let evidence = Evidence {
+            is_edited,
+            base: compare(texts.base),
+            own: compare(texts.own),
+            ..texts.blank_evidence()
+        };
+
+        if is_edited || evidence.own == ConfigMatch::Differs {
+            let case = Case {
+                evidence,
+                write: None,
+                recorded,
+                txn: None,
+                is_data: false,
+            };
+            self.cases.insert(item, case);
+        }
+    }
+
+    /// Looks up the last write of each item that has no record to name it, if it matches neither
+    /// text.
+    async fn ask_log(&mut self, texts: Texts<'_>, state: &State) -> Result<(), RunError> {
+        let is_wanted = |case: &Case| {
+            let Evidence { base, own, .. } = case.evidence;
+            case.write.is_none() && base == ConfigMatch::Differs && own != ConfigMatch::Same
+        };
+        let wanted = self.cases.iter().filter(|(_, case)| is_wanted(case));
+        let digest = |case: &Case| case.recorded.as_ref()?.arguments.clone();
+        let wanted = wanted.map(|(item, case)| (item.clone(), digest(case)));
+
+        let limit = match texts.position {
+            Position::Main => LOG_LIMIT_OF_MAIN,
+            _ => LOG_LIMIT_OF_BRANCH,
+        };
+        let mut logged = search_log(state, wanted.collect(), limit).await?;
+        for (item, case) in self.cases.iter_mut().filter(|(_, case)| is_wanted(case)) {
+            case.write = logged.found.remove(item);
+            if case.write.is_none() && logged.is_cut_short {
+                self.beyond_log.push(item.clone());
+            }
+        }
+        Ok(())
+    }
+
+    fn find_writers(&mut self, texts: Texts<'_>, history: &History) {
+        history.look_up(self.cases.values().filter_map(|it| it.write.as_ref()));
+        for (item, case) in &mut self.cases {
+            if let Some(write) = &case.write {
+                let in_base = texts.base.digests_of(item);
+                case.evidence.writer =
+                    history.writer(write, case.recorded.as_ref(), in_base.as_ref());
+            }
+        }
+    }
+
+    /// A branch may edit both a resource and one that reads it. The base is evaluated with the new
+    /// record of the first, so the second has a configuration that its note can't know. It is as
+    /// unmerged as the first.
+    fn follow_unmerged_edits(&mut self, base: &CommitConfig) {
+        let has_status = |case: &Case, status| case.evidence.writer == Writer::Named(status);
+        let unclear = self
+            .cases
+            .values()
+            .filter(|it| has_status(it, MergeStatus::Unclear));
+
+        for author in BTreeSet::from_iter(unclear.map(|it| it.foreign().author)) {
+            let is_of_author =
+                |case: &Case, status| has_status(case, status) && case.foreign().author == author;
+            let unmerged = self
+                .cases
+                .iter()
+                .filter(|(_, it)| is_of_author(it, MergeStatus::Unmerged));
+            let below =
+                base.with_dependents(unmerged.filter_map(|(item, _)| item.node()).collect());
+
+            for (item, case) in &mut self.cases {
+                if is_of_author(case, MergeStatus::Unclear) && base.is_among(item, &below) {
+                    case.evidence.writer = Writer::Named(MergeStatus::Unmerged);
+                }
+            }
+        }
+    }
+}
+
+impl Case {
+    pub(super) fn owner(&self) -> Owner {
+        owner(self.evidence)
+    }
+
+    /// Returns true if its owner depends on the base having made the last write to its record.
+    pub(super) fn trusts_commit(&self) -> bool {
+        let Evidence { writer, base, .. } = self.evidence;
+        writer == Writer::Base && base == ConfigMatch::Differs && !self.is_data
+    }
+
+    /// Describes it as the work of others.
+    pub(super) fn foreign(&self) -> Foreign {
+        let author = self.write.as_ref().map(LastWrite::author);
+        Foreign::written(author.unwrap_or_default(), self.owner() == Owner::Unclear)
+    }
+}
+
+impl Texts<'_> {
+    /// Returns the evidence on something that is the same everywhere.
+    fn blank_evidence(self) -> Evidence {
+        Evidence {
+            position: self.position,
+            writer: Writer::Base,
+            is_edited: false,
+            base: ConfigMatch::Same,
+            own: ConfigMatch::Same,
+            is_outdated: false,
+            uses_outside_value: false,
+            edits_other_files: !self.files.edited.is_empty(),
+        }
+    }
+}
+
+/// Returns the evidence on a node that `was` in the base, `is` in the checkout, and has this record.
+/// Its writer is not known yet.
+fn evidence_of_node(
+    texts: Texts<'_>,
+    was: Option<&NodeSummary>,
+    is: Option<&NodeSummary>,
+    record: Option<&Record>,
+) -> Evidence {
+    let compare = |node: Option<&NodeSummary>| match node {
+        Some(node) => node.against_record,
+        None if record.is_some() => ConfigMatch::Differs,
+        None => ConfigMatch::Same,
+    };
+    let has_other_version = is.is_some_and(|it| it.has_other_version);
+    let is_upgraded = has_other_version && texts.files.has_edited_lock();
+    let is_outdated =
+        has_other_version && !is_upgraded || is.is_some_and(|it| it.names_outdated_file);
+
+    Evidence {
+        is_edited: was.map(|it| &it.digest) != is.map(|it| &it.digest)
+            || is.is_some_and(|it| it.names_edited_file)
+            || is_upgraded,
+        base: compare(was),
+        own: compare(is),
+        is_outdated: is_outdated && texts.position != Position::Main,
+        uses_outside_value: was.is_some_and(|it| it.outside_value.is_some()),
+        ..texts.blank_evidence()
+    }
+}

@@ -1,0 +1,324 @@
+//! Finds what a branch edits, for a plan with `-base`, and what its apply has to note.
+
+use super::commit_config::BaseConfig;
+use super::comparison::{Case, Comparison, Texts};
+use super::owner::{Owner, Position, Writer};
+use super::writers::History;
+use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
+use crate::evaluator::state::ConfigMatch;
+use crate::run::RunError;
+use crate::trunk::Ancestry;
+use pravo_model::branch::{BranchEdits, BranchName, MergeStatus, PlannedEdit};
+use pravo_model::policy::PolicyChange;
+use pravo_model::{Address, Mode, Record};
+use pravo_plan::{Action, Change, Plan};
+use pravo_store::Records;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The commits and files in which a branch differs from its base.
+#[derive(Clone, Debug)]
+pub struct BranchOrigin {
+    /// The value of `-base`.
+    pub reference: String,
+    /// The commit at which the branch has left that reference.
+    pub base: String,
+    /// True if the branch has every commit of that reference.
+    pub is_current: bool,
+    /// The commits that were made on the branch since it left its base.
+    pub commits: BTreeSet<String>,
+    /// The name of the branch, if it has one.
+    pub name: Option<BranchName>,
+    /// The files that differ.
+    pub files: ChangedFiles,
+}
+
+/// The part of a root that a branch edits.
+pub(crate) struct EditScope {
+    /// The value of `-base`.
+    pub(super) reference: String,
+    pub(crate) is_current: bool,
+    name: Option<BranchName>,
+    base_commit: String,
+    base: CommitConfig,
+    /// The nodes and records that it edits.
+    pub(crate) edited: BTreeSet<Address>,
+    /// Those, and all that depend on them.
+    pub(crate) reached: BTreeSet<Address>,
+    /// The nodes whose records are known to match the branch or its base, or to be its own work.
+    pub(super) proven: BTreeSet<Address>,
+    /// The policies that it was the last to write, or whose changes its base has left undone.
+    own_policies: BTreeSet<Address>,
+}
+
+impl BranchOrigin {
+    /// Returns true if the branch has given a record its configuration.
+    pub fn has_written(&self, record: &Record) -> bool {
+        let commit = record.extras.commit.as_deref();
+        let branch = record.branch_note().map(|it| &it.branch);
+        commit.is_some_and(|it| self.commits.contains(it))
+            || branch.is_some() && branch == self.name.as_ref()
+    }
+}
+
+impl EditScope {
+    /// Returns the configuration that the base has for a resource, if its record has no digest.
+    pub(crate) fn unrecorded(&self, address: &Address) -> Option<BaseConfig<'_>> {
+        self.base.unrecorded(address)
+    }
+}
+
+impl Branch {
+    /// Compares a branch with its base. Both were evaluated with the same records.
+    ///
+    /// # Errors
+    /// Fails if the branch edits what somebody else has changed, or if the state can't be read.
+    pub async fn of_edits(
+        base: CommitConfig,
+        own: CommitConfig,
+        origin: BranchOrigin,
+        recorded: Recorded<'_>,
+        ancestry: Arc<dyn Ancestry>,
+    ) -> Result<Self, RunError> {
+        let history = History {
+            base: origin.base,
+            own_commits: origin.commits,
+            name: origin.name,
+            ancestry,
+        };
+        let texts = Texts {
+            base: &base,
+            own: &own,
+            files: &origin.files,
+            position: if origin.is_current {
+                Position::UpToDate
+            } else {
+                Position::Behind
+            },
+        };
+        let mut comparison = Comparison::new(texts, recorded, &history).await?;
+
+        let nodes_of = |comparison: &Comparison, owners| {
+            BTreeSet::from_iter(
+                comparison
+                    .owned_by(owners)
+                    .filter_map(|(it, _)| it.node().cloned()),
+            )
+        };
+        let is_taken =
+            |_: &Item, case: &Case| case.trusts_commit() && case.owner() == Owner::Branch;
+        comparison
+            .ask_transactions(recorded.state, &history, is_taken)
+            .await;
+        let edited = nodes_of(&comparison, &[Owner::Branch, Owner::Both]);
+        let reached = own.with_dependents(edited.iter().collect());
+
+        // The branch finishes the work of its base only where that is in its way.
+        let mut needed = nodes_of(&comparison, &[Owner::Base]);
+        needed.retain(|it| is_needed(it, &own, &reached, recorded.records));
+        let is_needed = |item: &Item| item.node().is_some_and(|it| needed.contains(it));
+        let is_taken = |item: &Item, case: &Case| case.trusts_commit() && is_needed(item);
+        comparison
+            .ask_transactions(recorded.state, &history, is_taken)
+            .await;
+
+        let left = comparison.owned_by(&[Owner::Others, Owner::Base, Owner::Both]);
+        let left = left.filter(|(item, case)| case.owner() != Owner::Base || !is_needed(item));
+        let (foreign, foreign_values) =
+            foreign::split(left.map(|(item, case)| (item.clone(), case.foreign())));
+
+        let (mut outputs, mut own_policies) = (BTreeSet::new(), BTreeSet::new());
+        for (item, case) in comparison.owned_by(&[Owner::Branch, Owner::Both]) {
+            match item {
+                Item::Output(name) => outputs.insert(name.clone()),
+                Item::Policy(address)
+                    if case.evidence.base != ConfigMatch::Same && case.owner() == Owner::Branch =>
+                {
+                    own_policies.insert(address.clone())
+                }
+                _ => continue,
+            };
+        }
+
+        let scope = EditScope {
+            reference: origin.reference,
+            is_current: origin.is_current,
+            name: history.name,
+            base_commit: history.base,
+            proven: proven(&base, &own, &comparison),
+            base,
+            edited,
+            reached,
+            own_policies,
+        };
+        let branch = Self {
+            scope: Scope::Edits(scope),
+            spelling: own.spelling(),
+            foreign_moves: comparison.foreign_moves(&own),
+            own,
+            foreign,
+            foreign_values,
+            outputs,
+        };
+        branch.refuse_conflicts(&comparison)?;
+        Ok(branch)
+    }
+
+    /// Fails if the branch edits the work of others, or may do so.
+    fn refuse_conflicts(&self, comparison: &Comparison) -> Result<(), RunError> {
+        // An output destroys nothing, so only the note of an open branch stands in its way.
+        let is_conflict = |(item, case): &(&Item, &Case)| {
+            !matches!(item, Item::Output(_))
+                || case.evidence.writer == Writer::Named(MergeStatus::Unmerged)
+        };
+        let conflicts = comparison.owned_by(&[Owner::Both]).filter(is_conflict);
+        let conflicts =
+            Vec::from_iter(conflicts.map(|(item, case)| (item.clone(), case.foreign())));
+        self.refuse(&conflicts)?;
+
+        let Scope::Edits(scope) = &self.scope else {
+            return Ok(());
+        };
+        let unclear = comparison
+            .owned_by(&[Owner::Unclear])
+            .filter_map(|(item, case)| {
+                let node = item.node()?;
+                let value = scope.base.nodes.get(node)?.outside_value.as_ref()?;
+                Some(self.unclear_value(node, value, &case.foreign()))
+            });
+        unclear.into_iter().next().map_or(Ok(()), Err)
+    }
+
+    fn refuse(&self, conflicts: &[(Item, Foreign)]) -> Result<(), RunError> {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        for (item, foreign) in conflicts {
+            groups.entry(foreign).or_default().push(item.clone());
+        }
+        if groups.is_empty() {
+            return Ok(());
+        }
+        Err(self.conflict_of(&groups))
+    }
+
+    /// Keeps only the changes of those policies that the branch edits, or was the last to write.
+    /// The plan has read the policies anew, so somebody may have changed one since the comparison.
+    pub(super) fn select_edited_policies(
+        &self,
+        scope: &EditScope,
+        changes: &mut Vec<PolicyChange>,
+    ) -> Result<(), RunError> {
+        let of_base = |change: &PolicyChange| scope.base.rules.get(&change.addr);
+        let is_own = |change: &PolicyChange| scope.own_policies.contains(&change.addr);
+        changes.retain(|change| is_own(change) || change.after.as_ref() != of_base(change));
+
+        let conflicts = changes
+            .iter()
+            .filter(|it| !is_own(it) && it.before.as_ref() != of_base(it));
+        let conflict = |it: &PolicyChange| (Item::Policy(it.addr.clone()), Foreign::OF_UNKNOWN);
+        self.refuse(&Vec::from_iter(conflicts.map(conflict)))
+    }
+
+    /// Returns what the apply of a plan has to note, if that is the plan of a branch with a name.
+    pub fn edits_of(&self, plan: &Plan) -> Option<BranchEdits> {
+        let Scope::Edits(scope) = &self.scope else {
+            return None;
+        };
+        let in_base = |item: Item| scope.base.digests_of(&item)?.arguments;
+
+        let (mut resources, mut removed) = (BTreeMap::new(), BTreeMap::new());
+        for change in plan.changes.iter().filter(|it| it.mode == Mode::Managed) {
+            if !change.removed {
+                resources.insert(change.address.clone(), self.planned_edit(scope, change));
+            }
+
+            // A replacement has no record between its halves.
+            let may_end = change.removed || change.action == Action::Replace;
+            for address in may_end
+                .then_some(&change.address)
+                .into_iter()
+                .chain(change.moved_from())
+            {
+                removed.insert(address.clone(), in_base(Item::Node(address.clone())));
+            }
+        }
+
+        let outputs = plan.outputs.changed.keys();
+        let policies = plan.policies.iter().map(|it| &it.addr);
+        Some(BranchEdits {
+            branch: scope.name.clone()?,
+            base: scope.base_commit.clone(),
+            resources,
+            removed,
+            outputs: outputs
+                .map(|it| (it.clone(), in_base(Item::Output(it.clone()))))
+                .collect(),
+            policies: policies
+                .map(|it| (it.clone(), in_base(Item::Policy(it.clone()))))
+                .collect(),
+        })
+    }
+
+    fn planned_edit(&self, scope: &EditScope, change: &Change) -> PlannedEdit {
+        let (was, is) = (
+            scope.base.nodes.get(&change.address),
+            self.own.nodes.get(&change.address),
+        );
+
+        // The base was evaluated with the records, the outside values and the providers of the
+        // branch. Where the change comes from those, only the old record knows what the base had.
+        let base = was.map(|was| {
+            let only_follows = was.against_record == ConfigMatch::Same
+                && is.is_some_and(|is| is.digest == was.digest);
+            let may_be_value =
+                was.against_record == ConfigMatch::Differs && was.outside_value.is_some();
+
+            let mut digests = was.digests.clone();
+            digests.version = None;
+            if only_follows || may_be_value {
+                digests.arguments = None;
+            }
+            digests
+        });
+
+        PlannedEdit {
+            base,
+            arguments: is.and_then(|it| it.digests.arguments.clone()),
+            has_unknowns: is.is_some_and(|it| it.has_unknowns),
+            moved_from: change.moved_from().cloned(),
+        }
+    }
+}
+
+/// Returns true if the edits reach a node, or read it although it has no record.
+fn is_needed(
+    node: &Address,
+    own: &CommitConfig,
+    reached: &BTreeSet<Address>,
+    records: &Records,
+) -> bool {
+    reached.contains(node)
+        || !records.contains_key(node) && !own.with_dependents(vec![node]).is_disjoint(reached)
+}
+
+fn proven(base: &CommitConfig, own: &CommitConfig, comparison: &Comparison) -> BTreeSet<Address> {
+    let nodes = base.nodes.iter().chain(&own.nodes);
+    let matching = nodes.filter(|(_, it)| it.against_record == ConfigMatch::Same);
+
+    // After an amend or a squash, git no longer shows that the checkout has these writes.
+    let is_contained = |case: &Case| {
+        matches!(
+            case.evidence.writer,
+            Writer::Own | Writer::Named(MergeStatus::Merged)
+        )
+    };
+    let contained = comparison
+        .cases
+        .iter()
+        .filter(|(_, case)| is_contained(case));
+    let contained = contained.filter_map(|(item, _)| item.node());
+    matching
+        .map(|(address, _)| address)
+        .chain(contained)
+        .cloned()
+        .collect()
+}

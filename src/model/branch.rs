@@ -1,0 +1,184 @@
+//! The notes by which a write says which branch has made it, and what that branch has changed.
+//!
+//! A plan with `-base` carries its [`BranchEdits`]. Its apply turns them into a [`BranchNote`] in
+//! each record that it changes. The log gets the rest: removals, outputs and policies.
+//!
+//! Read next: `actors/branch/owner.rs` decides from these notes who owns a resource.
+
+mod edit;
+
+pub use edit::{ConfigDigests, Edit, MergeStatus};
+
+use crate::transaction::Commit;
+use crate::{Address, Mode, Record};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Identifies a branch through amends and rebases. Two people may choose the same name, so the
+/// actor is a part of it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct BranchName {
+    /// The value of `PRAVO_BRANCH`, or else git's current branch.
+    pub name: String,
+    /// The actor, or else the user.
+    pub actor: String,
+}
+
+/// The field `branch` of a record whose configuration a branch has changed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BranchNote {
+    /// The branch.
+    #[serde(flatten)]
+    pub branch: BranchName,
+    /// The commit of the apply.
+    #[serde(flatten)]
+    pub commit: Commit,
+    /// The difference from the base of the branch.
+    #[serde(flatten)]
+    pub edit: Edit,
+    /// The address that the base has for the resource, if the branch has moved it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moved_from: Option<Address>,
+}
+
+/// The changes of a plan with `-base`, each with the configuration that the base has for it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BranchEdits {
+    /// The branch.
+    #[serde(flatten)]
+    pub branch: BranchName,
+    /// The commit at which the branch has left its base.
+    pub base: String,
+    /// The resources whose records the plan may write. The log does not have them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub resources: BTreeMap<Address, PlannedEdit>,
+    /// The resources that may lose their records, each with the digest of its arguments in the
+    /// base. Here and below, `None` means that the base lacks it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub removed: BTreeMap<Address, Option<String>>,
+    /// The outputs, each with the digest of its value in the base.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub outputs: BTreeMap<String, Option<String>>,
+    /// The policies, each with the digest of its rule in the base.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub policies: BTreeMap<Address, Option<String>>,
+}
+
+/// The facts about one resource that only the plan knows, and that its note needs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PlannedEdit {
+    /// The configuration in the base, or `None` if the base lacks the resource. A part that the
+    /// text of the base can't tell is missing, and is taken from the old record.
+    pub base: Option<ConfigDigests>,
+    /// The digest of the arguments in the branch, evaluated with the records before the apply.
+    pub arguments: Option<String>,
+    /// True if those arguments had unknown parts.
+    pub has_unknowns: bool,
+    /// The address that the plan moves it from.
+    pub moved_from: Option<Address>,
+}
+
+/// The commit and the branch that an apply runs from.
+#[derive(Clone, Copy, Default)]
+pub struct WriteOrigin<'a> {
+    /// The commit, if the root is in a repository.
+    pub commit: Option<&'a Commit>,
+    /// The edits, if the plan is that of a branch with a name.
+    pub edits: Option<&'a BranchEdits>,
+}
+
+impl Record {
+    /// Returns the note of the branch that has last changed its configuration.
+    pub fn branch_note(&self) -> Option<&BranchNote> {
+        // An earlier release keeps this field when it writes another commit.
+        let note = self.extras.branch.as_deref()?;
+        (self.extras.commit.as_deref() == Some(&note.commit.hash)).then_some(note)
+    }
+}
+
+impl BranchEdits {
+    /// Returns the part that the log keeps.
+    #[must_use]
+    pub fn for_log(&self) -> Self {
+        Self {
+            resources: BTreeMap::new(),
+            ..self.clone()
+        }
+    }
+}
+
+impl WriteOrigin<'_> {
+    /// Notes in a new record who has given the resource its configuration. A write that only
+    /// repairs drift keeps what the `old` record says.
+    pub fn sign(self, record: &mut Record, old: Option<&Record>, changes_object: bool) {
+        if record.mode == Mode::Data {
+            return;
+        }
+
+        let planned = self.edits.and_then(|it| it.resources.get(&record.addr));
+        let is_kept = |old: &&Record| {
+            let (was, is) = (ConfigDigests::of(old), ConfigDigests::of(record));
+            let is_edited = was.arguments != is.arguments
+                || is.arguments.is_none()
+                || changes_object && (was.provider != is.provider || was.files != is.files);
+            let is_of_branch =
+                |it: &PlannedEdit| it.moved_from.is_some() || was.version != is.version;
+            !is_edited && !planned.is_some_and(is_of_branch)
+        };
+        if let Some(old) = old.filter(is_kept) {
+            record.extras.commit.clone_from(&old.extras.commit);
+            record.extras.branch.clone_from(&old.extras.branch);
+            return;
+        }
+
+        record.extras.commit = self.commit.map(|it| it.hash.as_str().into());
+        record.extras.branch = None;
+        let (Some(commit), Some(edits), Some(planned)) = (self.commit, self.edits, planned) else {
+            return;
+        };
+
+        let earlier = old.and_then(Record::branch_note);
+        let earlier = earlier.filter(|it| it.branch == edits.branch);
+        let edit = planned.edit(record, old, earlier);
+
+        // The branch has taken its work back, or has finished that of its base.
+        if edit.is_empty() {
+            record.extras.commit = Some(edits.base.as_str().into());
+            return;
+        }
+
+        let moved_earlier = earlier.filter(|_| planned.base.is_none());
+        let moved_earlier = moved_earlier.and_then(|it| it.moved_from.clone());
+        record.extras.branch = Some(Box::new(BranchNote {
+            branch: edits.branch.clone(),
+            commit: commit.clone(),
+            edit,
+            moved_from: moved_earlier.or_else(|| planned.moved_from.clone()),
+        }));
+    }
+}
+
+impl PlannedEdit {
+    /// Compares a new record with the base. `earlier` is the note of the same branch in the `old`
+    /// record.
+    fn edit(&self, record: &Record, old: Option<&Record>, earlier: Option<&BranchNote>) -> Edit {
+        let mut before = self.base.clone();
+        if let Some(before) = &mut before {
+            let noted = earlier.and_then(|it| it.edit.before.clone());
+            before.complete_from(noted.unwrap_or_default());
+            before.complete_from(old.map(ConfigDigests::of).unwrap_or_default());
+        }
+
+        // A later checkout finds the same unknown parts, such as a `timestamp()`. And the record of
+        // a change that has failed has no digest.
+        let mut after = ConfigDigests::of(record);
+        if self.has_unknowns || after.arguments.is_none() {
+            after.arguments.clone_from(&self.arguments);
+        }
+        Edit::between(before, Some(after))
+    }
+}
+
+#[cfg(test)]
+mod tests;
