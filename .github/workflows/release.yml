@@ -28,7 +28,7 @@ jobs:
         run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
       - run: .ci/release
       - name: Check that the tag is the version
-        run: test "v$(target/*/dist/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
+        run: set -- target/*/dist/pravo && test "v$("$1" version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
       - name: Install the archive, and apply a folder with it
         run: |
           release=$RUNNER_TEMP/releases/latest/download

@@ -11,7 +11,7 @@ use pravo_model::branch::BranchName;
 use pravo_model::diagnostic::shell_word;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
-use pravo_model::{Address, Diagnostic, Syntax};
+use pravo_model::{Address, Diagnostic, Mode, Syntax};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -253,7 +253,15 @@ impl Branch {
             }
         };
 
-        for (foreign, items) in groups.iter().take(MAX_NAMED) {
+        // A data source has nothing to take back. It follows the checkout that is applied.
+        let is_data = |item: &Item| {
+            let node = item.node().and_then(|it| self.own.nodes.get(it));
+            node.is_some_and(|it| it.mode == Mode::Data)
+        };
+        let advised = groups
+            .iter()
+            .filter(|(_, items)| !items.iter().all(is_data));
+        for (foreign, items) in advised.take(MAX_NAMED) {
             let condition = match &foreign.author {
                 author @ Author::Branch(_) => format!("if {author} was closed"),
                 author @ Author::Commit(_) => format!("if the work of {author} is not to stay"),

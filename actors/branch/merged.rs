@@ -10,7 +10,8 @@ use crate::trunk::Ancestry;
 use pravo_model::branch::{ConfigDigests, MergeStatus};
 use pravo_model::{Address, Record};
 use pravo_plan::saved::Selection;
-use std::collections::BTreeSet;
+use pravo_store::Records;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The checkout of a plan with `-skip-unmerged`.
@@ -88,6 +89,12 @@ impl Branch {
         let left = left.filter(|(item, _)| !is_target(item));
         let (mut foreign, foreign_values) =
             foreign::split(left.map(|(item, case)| (item.clone(), case.foreign())));
+        let followers = followers(&own, &foreign, recorded.records, &history);
+        foreign.extend(
+            followers
+                .into_iter()
+                .filter(|(it, _)| !is_target(&Item::Node(it.clone()))),
+        );
         for (to, from) in &own.moves {
             let found = foreign.get(to).cloned();
             foreign.extend(found.map(|it| (from.clone(), it)));
@@ -205,6 +212,37 @@ impl Branch {
         let only_follows = is_unclear && is_merged && planned.is_some() && !has_other_files;
         (!only_follows).then(|| Foreign::written(write.author(), is_unclear))
     }
+}
+
+/// Returns the resources that an unmerged branch has changed only because they read one that it
+/// edits. They fit the checkout as long as that is read as it is recorded, and have to be taken back
+/// together with it.
+fn followers(
+    own: &CommitConfig,
+    foreign: &BTreeMap<Address, Foreign>,
+    records: &Records,
+    history: &History,
+) -> BTreeMap<Address, Foreign> {
+    let mut edited_by = BTreeMap::<_, Vec<_>>::new();
+    for (address, left) in foreign {
+        edited_by.entry(left).or_default().push(address);
+    }
+
+    let mut found = BTreeMap::new();
+    for (left, edited) in edited_by {
+        for address in own.with_dependents(edited) {
+            let write = records.get(&address).map(|it| LastWrite::of_record(it));
+            let follows = |write: LastWrite| {
+                write.branch.is_some()
+                    && write.author() == left.author
+                    && history.writer(&write, None, None) != Writer::Base
+            };
+            if !foreign.contains_key(&address) && write.is_some_and(follows) {
+                found.insert(address, left.clone());
+            }
+        }
+    }
+    found
 }
 
 /// Returns true if `-target` names an item, or the record that is to move to it.

@@ -11,9 +11,14 @@ use pravo_proto::{json, plugin, schema, types, value};
 use serde_json::json;
 use std::io::Write;
 use std::path::Path;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use tonic::{Request, Response, Status};
+
+/// The `mode` that each planned object gets if the `endpoint` is `mode:` and a word. It stands for
+/// the default tags of a cloud's provider.
+static DEFAULT_MODE: OnceLock<String> = OnceLock::new();
 
 type Answer<T> = Result<Response<T>, Status>;
 
@@ -244,6 +249,15 @@ impl Provider for Service {
             "configure",
             json!({"config": config, "host": request.terraform_version}),
         );
+        let endpoint = read(request.config.as_ref(), &kind)?
+            .get("endpoint")
+            .cloned();
+        if let Some(mode) = endpoint
+            .as_ref()
+            .and_then(|it| it.as_str()?.strip_prefix("mode:"))
+        {
+            DEFAULT_MODE.get_or_init(|| mode.to_owned());
+        }
         let rule = rule("configure", "");
         self.obey(&rule).await?;
         Ok(Response::new(wire::configure_provider::Response {
@@ -390,10 +404,13 @@ impl Provider for Service {
                 .is_some_and(|it| it.deferral_allowed);
             rule.error = (!rule.defer).then(|| "no such kind".to_owned());
         }
-        let planned = match rule.state.as_deref() {
+        let mut planned = match rule.state.as_deref() {
             Some("prior") => prior.clone(),
             _ => fill(&schema.block, &proposed, &Data::is_null, &|_| Data::Unknown),
         };
+        if let (Data::Map(entries), Some(mode)) = (&mut planned, DEFAULT_MODE.get()) {
+            entries.insert("mode".to_owned(), mode.as_str().into());
+        }
         let renamed =
             !prior.is_null() && !proposed.is_null() && prior.get("name") != proposed.get("name");
         let replace = rule.replace.iter().map(|name| path(name));

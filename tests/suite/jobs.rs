@@ -3,5 +3,6 @@
 mod families;
 mod lock_races;
 mod locks;
+mod pull_requests;
 mod scripting;
 mod trunk;

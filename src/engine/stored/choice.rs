@@ -132,8 +132,8 @@ impl StoredPlans {
         }
 
         let help = format!(
-            "name one, as in {}, or give each pull request its own PRAVO_BRANCH",
-            self.context.command(&format!("apply {}", plans[0].id))
+            "name the one that was reviewed, as in {}, or give each pull request its own PRAVO_BRANCH",
+            self.context.command("apply ID")
         );
         Error::Stale(vec![error.with_help(help)])
     }

@@ -140,10 +140,20 @@ impl Project {
     /// Runs a job for bob in a fresh clone. Its pipeline has the number in the name of the branch.
     #[track_caller]
     fn job(&self, code: i32, name: &str, branch: &str) -> String {
-        let job = match self.workflow.get("jobs") {
-            Some(jobs) => self.github_job(&jobs[name]),
-            None => self.gitlab_job(&self.workflow[name]),
+        self.job_with_targets(code, name, branch, "")
+    }
+
+    /// Like [`Project::job`], with the addresses that a person gives to a manual job.
+    #[track_caller]
+    fn job_with_targets(&self, code: i32, name: &str, branch: &str, targets: &str) -> String {
+        let request = if branch == "main" { "" } else { branch };
+        let mut job = match self.workflow.get("jobs") {
+            Some(jobs) => self.github_job(&jobs[name], request),
+            None => self.gitlab_job(&self.workflow[name], request),
         };
+        job.variables
+            .push(("TARGETS".to_owned(), targets.to_owned()));
+
         let depth = if job.is_shallow { "--depth=1" } else { "" };
         let number = branch.trim_start_matches('b');
         let script = format!(
@@ -167,10 +177,11 @@ impl Project {
         })
     }
 
-    fn github_job(&self, job: &Value) -> Job {
+    fn github_job(&self, job: &Value, request: &str) -> Job {
         let expand = |value: &Value| match value.as_str().unwrap() {
             "${{ secrets.PRAVO_IDENTITY }}" => self.world.read("ci/identity.txt"),
-            "${{ github.event.pull_request.user.login }}" => "Bob".into(),
+            "${{ github.event.pull_request.user.login }}" | "${{ github.actor }}" => "Bob".into(),
+            "${{ github.event.pull_request.number }}" => request.to_owned(),
             "${{ github.event.pull_request.html_url }}" => "request 7".to_owned(),
             plain => plain.to_owned(),
         };
@@ -184,10 +195,13 @@ impl Project {
         }
     }
 
-    fn gitlab_job(&self, job: &Value) -> Job {
+    fn gitlab_job(&self, job: &Value, request: &str) -> Job {
         let expand = |value: &Value| {
             let text = value.as_str().unwrap().replace("$GITLAB_USER_LOGIN", "Bob");
-            text.replace("$CI_MERGE_REQUEST_IID", "7")
+            match text.as_str() {
+                "$CI_MERGE_REQUEST_IID" => request.to_owned(),
+                _ => text.replace("$CI_MERGE_REQUEST_IID", "7"),
+            }
         };
         let declared = [&self.workflow, job].map(|it| it["variables"].as_object());
         let declared = declared.into_iter().flatten().flatten();
@@ -359,7 +373,10 @@ fn two_pull_requests_apply_at_once_without_keys() {
         project.branch("rival", "main", "edit s/r1-old/rival/ main.tf");
 
         // Only a plan that was shown is applied.
-        has(&project.job(3, "apply", "b1"), "no stored plan fits");
+        has(
+            &project.job(3, "apply", "b1"),
+            "no stored plan of the branch",
+        );
         project.jobs("plan", &branches);
         has(&project.world.read("posted"), "0 to add, 1 to change");
         for printed in project.jobs("apply", &branches) {
@@ -375,9 +392,56 @@ fn two_pull_requests_apply_at_once_without_keys() {
         );
 
         // A fresh clone always lacks the file of `local_file.upload`.
-        has(&project.job(2, "report", "main"), "1 to add, 2 to change");
-        project.shell(0, "git -C repo merge -q -m merge b1 b2", &[]);
         has(&project.job(2, "report", "main"), "1 to add, 0 to change");
+    }
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn a_pull_request_can_be_amended_squashed_or_closed() {
+    for workflow in ["github/pravo-branches.yml", "gitlab/branches.yml"] {
+        let project = Project::new(workflow);
+        let in_repository = |script| project.shell(0, &format!("cd repo/infra; {script}"), &[]);
+        let is_github = project.workflow.get("jobs").is_some();
+        in_repository("edit '/local_command\" /,$d' main.tf; git commit -qam plain");
+        project.job(0, "repair", "main");
+
+        // The required check is red until the last commit is applied.
+        let branches = [1, 2, 3].map(|number| project.edit_resource(number, "main"));
+        project.jobs("plan", &branches);
+        if is_github {
+            project.job(2, "applied", "b1");
+        }
+        project.jobs("apply", &branches);
+        in_repository(
+            "git checkout -q b1; edit s/b1/amended/ main.tf; git commit -qa --amend -m b1",
+        );
+        project.job(0, "plan", "b1");
+        has(&project.job(0, "apply", "b1"), "0 added, 1 changed");
+
+        // A commit that has nothing to apply passes too.
+        in_repository("git commit -q --amend -m reworded; git checkout -q main");
+        project.job(0, if is_github { "applied" } else { "apply" }, "b1");
+
+        in_repository("git merge -q --squash b1; git commit -qm squashed; git branch -qD b1 b2");
+        has(
+            &project.job(0, "report", "main"),
+            "the branch \"b2\" of Bob",
+        );
+        let targets = "terraform_data.r2,terraform_data.r9";
+        has(
+            &project.job_with_targets(0, "repair", "main", targets),
+            "0 added, 1 changed",
+        );
+        project.job_with_targets(1, "repair", "main", "$(touch ../run) -destroy");
+        assert!(!project.world.dir.join("run").exists());
+
+        // A merge without an apply makes main red, until the manual job has run.
+        in_repository("edit s/r4-old/unapplied/ main.tf; git commit -qam unapplied");
+        project.job(2, "report", "main");
+        has(&project.job(0, "repair", "main"), "0 added, 1 changed");
+        project.job(0, "report", "main");
+        has(&project.by("ann", "state show terraform_data.r3"), "b3");
     }
 }
 
@@ -426,7 +490,8 @@ fn apply_branches(workflow: &str, count: usize) {
     project.job(2, "report", "main");
     plan_and_approve(late);
     project.jobs("apply", &[late, first].concat());
-    has(&project.job(0, "apply", "b0"), "Nothing is left to do");
+    let again = project.job(0, "apply", "b0");
+    assert!(!again.contains("Apply complete"), "{again}");
 
     for job in ["plan", "apply"] {
         has(

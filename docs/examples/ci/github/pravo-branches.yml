@@ -5,10 +5,15 @@ on:
     types: [opened, synchronize, reopened, labeled]
   push:
     branches: [main]
+  workflow_dispatch:
+    inputs:
+      targets:
+        description: Addresses to take back from a closed pull request, with commas between them
 permissions:
   contents: read
   id-token: write
 env:
+  PRAVO_BRANCH: ${{ github.event.pull_request.number }}
   PRAVO_ACTOR: ${{ github.event.pull_request.user.login }}
   PRAVO_REASON: ${{ github.event.pull_request.html_url }}
 jobs:
@@ -48,11 +53,14 @@ jobs:
       - run: pravo -C infra init
       - run: pravo -C infra plan -base origin/main -read-only
       - run: exec pravo -C infra apply -stored -lock-timeout 10m
-  report:
-    if: github.event_name == 'push'
+  # Make this the required check. GitHub counts a skipped job as passed, so `apply` can't be one.
+  applied:
+    needs: [plan, apply]
+    if: always() && github.event_name == 'pull_request'
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
+        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
       - uses: ./.github/actions/setup-pravo
         with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
       - uses: actions/cache@v5
@@ -60,4 +68,38 @@ jobs:
       - uses: aws-actions/configure-aws-credentials@v5
         with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
       - run: pravo -C infra init
-      - run: pravo -C infra plan -read-only -detailed-exitcode
+      - run: test "$APPLY_RESULT" = success || pravo -C infra plan -base origin/main -read-only -detailed-exitcode
+        env: {APPLY_RESULT: "${{ needs.apply.result }}"}
+  # Repairs drift and applies what was merged without an apply, or takes back the given addresses.
+  repair:
+    if: github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main'
+    runs-on: ubuntu-latest
+    environment: apply
+    env:
+      PRAVO_ACTOR: ${{ github.actor }}
+      TARGETS: ${{ inputs.targets }}
+    steps:
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0}
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: exec pravo -C infra apply -skip-unmerged -auto-approve -lock-timeout 10m ${TARGETS:+"-target=$TARGETS"}
+  report:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0}
+      - uses: ./.github/actions/setup-pravo
+        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: pravo -C infra plan -skip-unmerged -read-only -detailed-exitcode
