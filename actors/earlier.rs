@@ -1,4 +1,4 @@
-//! What the earlier applies of one command have done, so that its rounds act as one apply.
+//! Remembers the work of the earlier applies of one command, so that its rounds act as one apply.
 
 use crate::run::{Applied, GivenValues};
 use pravo_model::{Address, AttributePath, Data, Revision};

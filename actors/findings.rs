@@ -1,4 +1,4 @@
-//! What the caller has found out about the state and the checkout before a session starts.
+//! Holds the facts about the state and the checkout that are known before a session starts.
 
 use crate::branch::Branch;
 use crate::graph::SkippedEffects;
@@ -11,13 +11,13 @@ use std::sync::Arc;
 /// The facts that a session gets beside its [`Options`](crate::Options).
 #[derive(Debug, Default)]
 pub struct Findings {
-    /// What a plan may write to this state.
+    /// The rule for the writes that a plan may make to this state.
     pub write_policy: WritePolicy,
     /// True if the records are Terraform's, read into memory. No state has their lineage.
     pub is_state_temporary: bool,
     /// The take-over that the apply of a saved plan has to make.
     pub take_over: Option<PendingTakeOver>,
-    /// The edits of the branch, if only those are planned.
+    /// The part that `-base` or `-skip-unmerged` selects, if the plan has one of them.
     pub branch: Option<Branch>,
     /// The effects of the commits since the last finished job, if there may be any.
     pub skipped: Option<Arc<SkippedEffects>>,

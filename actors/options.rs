@@ -1,4 +1,4 @@
-//! What a session and an apply are asked to do, and the result of an import.
+//! Defines the options of a session and of an apply, and the result of an import.
 
 use crate::earlier::EarlierWork;
 use crate::graph::policy::PolicyChecker;
@@ -31,21 +31,21 @@ pub enum RunGoal {
 /// The use that a command makes of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunPurpose {
-    /// It shows a plan.
+    /// The plan is only shown.
     Show,
-    /// It reports on a plan, and records nothing but refreshes.
+    /// The command reports on a plan, and records nothing but refreshes.
     Inspect,
-    /// It saves a plan to a file.
+    /// The plan is saved to a file.
     Save,
-    /// It stores or reserves a plan, and may save it too.
+    /// The plan is stored or reserved, and may be saved too.
     Store,
-    /// It applies a plan at once.
+    /// The plan is applied at once.
     Apply,
-    /// It applies a plan if somebody confirms it.
+    /// The plan is applied if somebody confirms it.
     Confirm,
-    /// Its caller may save, store or apply the plan at any later time.
+    /// The caller may save, store or apply the plan at any later time.
     Any,
-    /// It writes to the state, and keeps no new plan: it imports, or applies a saved plan.
+    /// The command imports or applies a saved plan, so it writes without a new plan.
     Write,
 }
 
@@ -78,7 +78,7 @@ pub enum Waiting {
     Allowed,
 }
 
-/// What a session is asked to do. Nothing changes it; see [`Findings`](crate::Findings).
+/// The options of a session, which never change. See also [`Findings`](crate::Findings).
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The maximum number of concurrent operations, at least 1.

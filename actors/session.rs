@@ -214,7 +214,7 @@ impl Session {
         self.findings.skipped.as_deref()
     }
 
-    /// Returns the edits of the branch, if only those are planned.
+    /// Returns the part that `-base` or `-skip-unmerged` selects, if the plan has one of them.
     pub fn branch(&self) -> Option<&Branch> {
         self.findings.branch.as_ref()
     }

@@ -1,7 +1,8 @@
 //! The backend as Terraform's `init` saves it in the data directory.
 //!
 //! The saved settings are those of the block with `-backend-config` over them. A checksum of the
-//! block alone tells both tools whether it has been edited since.
+//! block alone tells both tools whether it has been edited since. Terraform compares it with its
+//! own, so the text that goes into it has to be the same as there, byte for byte.
 
 use super::written::Written;
 use pravo_model::meta::{Dialect, SettingKind, settings_in_checksum};
