@@ -2,12 +2,13 @@
 //!
 //! The engine makes a [`Branch`] before the plan, from configurations that were evaluated with the
 //! records and without a provider. With `-base` the part is what the branch edits
-//! ([`Branch::of_edits`]). With `-skip-unmerged` it is all but the work of other branches
+//! ([`BranchComparison`]). With `-skip-unmerged` it is all but the work of other branches
 //! ([`Branch::of_merged_work`]). Both ask the one function in `branch/owner.rs`.
 //!
 //! Read next: `branch/comparison.rs` collects the evidence, and `planner/plan_run/branch.rs`
 //! selects the nodes of the plan.
 
+mod advice;
 mod commit_config;
 mod comparison;
 mod edits;
@@ -19,7 +20,7 @@ mod writers;
 
 pub use commit_config::{CommitConfig, ConfigRole, OutsideValues};
 pub use comparison::Recorded;
-pub use edits::BranchOrigin;
+pub use edits::{BranchComparison, BranchOrigin};
 pub use files::ChangedFiles;
 pub use merged::MainCheckout;
 
@@ -45,8 +46,8 @@ pub struct Branch {
     pub(crate) foreign: BTreeMap<Address, Foreign>,
     /// The outputs and policies that others have changed.
     foreign_values: BTreeMap<Item, Foreign>,
-    /// The addresses that other branches have moved resources to, by those that this checkout has.
-    foreign_moves: BTreeMap<Address, Address>,
+    /// The nodes whose last writes can't be taken back by an apply.
+    undo_steps: BTreeMap<Address, foreign::Undo>,
     /// The outputs that the plan sets or removes, whatever else it changes.
     pub(crate) outputs: BTreeSet<String>,
 }
@@ -74,7 +75,8 @@ impl Branch {
         }
     }
 
-    /// Returns true if changing a node is known to undo no other commit, whichever its record names.
+    /// Returns true if changing a node is known to undo no other commit, whichever its record
+    /// names.
     pub(crate) fn is_proven(&self, node: &Address) -> bool {
         match &self.scope {
             Scope::Edits(scope) => scope.proven.contains(node),

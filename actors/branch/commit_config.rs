@@ -7,7 +7,7 @@ use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::branch::ConfigDigests;
 use pravo_model::policy::{Rule, Rules};
-use pravo_model::{Address, Data, Mode, Output, Record, Spelling, Time, json};
+use pravo_model::{Address, Data, Mode, Name, Output, Record, Spelling, Time, json};
 use pravo_plan::OutputValue;
 use pravo_spec::Specified;
 use pravo_store::Records;
@@ -23,13 +23,15 @@ pub struct CommitConfig {
     pub(super) rules: Rules,
     /// The addresses of the records that it has yet to move, by those of their nodes.
     pub(super) moves: BTreeMap<Address, Address>,
+    /// Its nodes that have no records, and the former addresses that they name.
+    unrecorded_names: BTreeSet<Address>,
     graph: Option<Arc<ResourceGraph>>,
 }
 
 /// The part that a configuration plays in a comparison.
 #[derive(Clone, Copy)]
 pub enum ConfigRole<'a> {
-    /// The checkout of a plan with `-base`.
+    /// The checkout of a plan with `-base`, or the newest commit of the branch that this names.
     Branch,
     /// The base of that checkout, which is evaluated with its outside values.
     Base(&'a OutsideValues),
@@ -49,6 +51,7 @@ pub struct OutsideValues {
 /// Summarises the configuration of one node, and how it compares with the record in the state.
 pub(super) struct NodeSummary {
     pub(super) mode: Mode,
+    pub(super) type_name: Name,
     /// A digest of all that the text says about it.
     pub(super) digest: String,
     pub(super) digests: ConfigDigests,
@@ -117,12 +120,18 @@ impl CommitConfig {
             nodes.insert(node.decl.address.clone(), summary);
         }
 
+        let declared = graph.nodes.iter().map(|node| &node.decl);
+        let new = declared.filter(|it| !records.contains_key(&it.address));
+        let names = new.flat_map(|it| it.extras.from.iter().chain([&it.address]));
+        let unrecorded_names = names.cloned().collect();
+
         let outputs = state.outputs(&BTreeMap::new()).into_iter();
         Ok(Self {
             nodes,
             outputs: outputs.map(|(name, value)| (name, value.ok())).collect(),
             rules: graph.rules.clone(),
             moves,
+            unrecorded_names,
             graph: Some(graph),
         })
     }
@@ -165,6 +174,14 @@ impl CommitConfig {
             provider,
             outside_value: summary.outside_value.as_deref(),
         })
+    }
+
+    /// Returns true if a node without a record would get the one at an address, if there were one.
+    pub(super) fn would_take(&self, address: &Address, type_name: &str) -> bool {
+        let graph = self.graph.as_ref();
+        let fate = graph.and_then(|it| it.undeclared.fate(address, type_name));
+        self.unrecorded_names.contains(address)
+            || fate.is_some_and(|it| self.unrecorded_names.contains(&it.address))
     }
 
     /// Returns true if a loop or a condition that the records can't decide may declare a record.
@@ -221,7 +238,7 @@ impl NodeSummary {
                 && recorded != description.digests.arguments
                 && !description.has_unknowns;
 
-            if differs || lacks_digest && !files.edited.is_empty() {
+            if differs || lacks_digest && files.may_edit_values {
                 outside_value = outside.used_by(state, &decl.address);
             }
             if lacks_digest && let Ok(provider) = state.provider(&decl.resource_type.provider_key) {
@@ -231,6 +248,7 @@ impl NodeSummary {
 
         Self {
             mode: decl.mode,
+            type_name: decl.resource_type.type_name.clone(),
             digest: description.digest,
             digests: description.digests,
             has_unknowns: description.has_unknowns,
@@ -275,7 +293,12 @@ fn pending_moves(graph: &ResourceGraph, records: &Records) -> BTreeMap<Address, 
         .filter(|decl| !records.contains_key(&decl.address))
         .filter_map(|decl| {
             let from = decl.extras.from.iter().find(is_free)?;
-            Some((decl.address.clone(), from.clone()))
+
+            // A branch that adds `count` moves a record, and a checkout without it would move back.
+            let moved_from = records[from]
+                .branch_note()
+                .and_then(|it| it.moved_from.as_ref());
+            (moved_from != Some(&decl.address)).then(|| (decl.address.clone(), from.clone()))
         })
         .collect()
 }

@@ -1,7 +1,7 @@
 //! Collects the evidence on each resource, output and policy that differs somewhere.
 
 use super::commit_config::{NodeSummary, after_moves, digest_of_output, digest_of_rule};
-use super::foreign::Foreign;
+use super::foreign::{Author, Foreign, Undo};
 use super::owner::{Evidence, Owner, Position, Writer, owner};
 use super::writers::{History, LastWrite, search_log};
 use super::{ChangedFiles, CommitConfig, Item};
@@ -43,6 +43,7 @@ pub(super) struct Case {
     pub(super) evidence: Evidence,
     /// Its last write, if that is known.
     write: Option<LastWrite>,
+    author: Author,
     recorded: Option<ConfigDigests>,
     /// The transaction that has written its record.
     txn: Option<TransactionId>,
@@ -54,8 +55,6 @@ pub(super) struct Comparison {
     pub(super) cases: BTreeMap<Item, Case>,
     /// The items whose last writes may be older than the part of the log that was read.
     pub(super) beyond_log: Vec<Item>,
-    /// The addresses that branches have moved resources to, by the former ones.
-    moves: BTreeMap<Address, Address>,
 }
 
 impl Comparison {
@@ -69,7 +68,6 @@ impl Comparison {
         let mut comparison = Self {
             cases: BTreeMap::new(),
             beyond_log: Vec::new(),
-            moves: BTreeMap::new(),
         };
         comparison.add_nodes(texts, &records);
         comparison.add_outputs(texts, recorded.outputs);
@@ -94,17 +92,64 @@ impl Comparison {
             .filter(|(_, case)| owners.contains(&case.owner()))
     }
 
-    /// Returns the moves of other branches that the checkout lacks.
-    pub(super) fn foreign_moves(&self, own: &CommitConfig) -> BTreeMap<Address, Address> {
-        let is_foreign = |address: &Address| {
-            let case = self.cases.get(&Item::Node(address.clone()));
-            case.is_some_and(|it| {
-                matches!(it.owner(), Owner::Others | Owner::Unclear | Owner::Both)
-            })
+    /// Returns the nodes whose last writes the checkout lacks, and can't undo by an apply. That
+    /// would destroy an object that was only moved or imported, or create one that still exists.
+    pub(super) fn undo_steps(
+        &self,
+        own: &CommitConfig,
+        records: &Records,
+    ) -> BTreeMap<Address, Undo> {
+        let step = |(item, case): (&Item, &Case)| {
+            let (node, undo) = (
+                item.node()?,
+                case.write.as_ref()?.branch.as_ref()?.undo.as_ref()?,
+            );
+            let type_name = records.get(node).map_or("", |it| &it.origin.type_name);
+            let is_declared = own.nodes.contains_key(node);
+            let is_moved_on = own.would_take(node, type_name);
+            let is_due = match undo {
+                // The branch itself may go on to another address.
+                Undo::MoveTo(_) if is_declared || is_moved_on && case.owner() == Owner::Branch => {
+                    false
+                }
+                Undo::MoveTo(from) => {
+                    !records.contains_key(from) && own.would_take(from, type_name)
+                }
+                Undo::Forget => !is_declared && !is_moved_on,
+                Undo::Import => is_declared,
+            };
+            (is_due && case.owner() != Owner::Nobody).then(|| (node.clone(), undo.clone()))
         };
-        let mut moves = self.moves.clone();
-        moves.retain(|from, to| own.nodes.contains_key(from) && is_foreign(to));
-        moves
+        self.cases.iter().filter_map(step).collect()
+    }
+
+    /// Returns the commits of the writes that are the branch's only because they have its name.
+    pub(super) fn commits_by_name(&self, history: &History) -> BTreeSet<String> {
+        let commits = self
+            .cases
+            .values()
+            .filter_map(|it| it.commit_by_name(history));
+        commits.map(str::to_owned).collect()
+    }
+
+    /// Treats such writes as the work of another branch, if `is_foreign` says so. That gets the
+    /// item, its last write, and the configuration that the state has for it.
+    pub(super) fn disown(
+        &mut self,
+        base: &CommitConfig,
+        history: &History,
+        is_foreign: impl Fn(&Item, &LastWrite, Option<&ConfigDigests>) -> bool,
+    ) {
+        for (item, case) in &mut self.cases {
+            let recorded = case.recorded.as_ref();
+            if case.commit_by_name(history).is_some()
+                && let Some(write) = &case.write
+                && let Some(branch) = &write.branch
+                && is_foreign(item, write, recorded)
+            {
+                case.evidence.writer = branch.seen_from(recorded, base.digests_of(item).as_ref());
+            }
+        }
     }
 
     /// Takes the writers of some records from their transactions. Only those say if an apply had
@@ -146,21 +191,24 @@ impl Comparison {
         for address in BTreeSet::from_iter(declared.chain(records.keys())) {
             let record = records.get(address).map(|stored| &stored.value);
             let (was, is) = (texts.base.nodes.get(address), texts.own.nodes.get(address));
-            let evidence = evidence_of_node(texts, was, is, record);
+            let mut evidence = evidence_of_node(texts, was, is, record);
+
+            // The branch means to move a record that is no longer there.
+            let is_moved = |it: &NodeSummary| texts.own.would_take(address, &it.type_name);
+            if is.is_none() && record.is_none() && was.is_some_and(is_moved) {
+                evidence.own = evidence.base;
+            }
+
             let is_settled = evidence.own == ConfigMatch::Same && !evidence.is_edited;
             if is_settled && is.is_none_or(|it| !it.has_other_version && !it.names_outdated_file) {
                 continue;
             }
 
-            let moved_from = record.and_then(|it| it.branch_note()?.moved_from.clone());
-            let moved_from = moved_from.filter(|it| !records.contains_key(it));
-            self.moves
-                .extend(moved_from.map(|from| (from, address.clone())));
-
             let mode = record.map(|it| it.mode).or(is.or(was).map(|it| it.mode));
             let case = Case {
                 evidence,
                 write: record.map(LastWrite::of_record),
+                author: Author::Unknown,
                 recorded: record.map(ConfigDigests::of),
                 txn: record.and_then(|it| it.txn.clone()),
                 is_data: mode == Some(Mode::Data),
@@ -231,6 +279,7 @@ impl Comparison {
             let case = Case {
                 evidence,
                 write: None,
+                author: Author::Unknown,
                 recorded,
                 txn: None,
                 is_data: false,
@@ -268,6 +317,7 @@ impl Comparison {
         history.look_up(self.cases.values().filter_map(|it| it.write.as_ref()));
         for (item, case) in &mut self.cases {
             if let Some(write) = &case.write {
+                case.author = history.author(write);
                 let in_base = texts.base.digests_of(item);
                 case.evidence.writer =
                     history.writer(write, case.recorded.as_ref(), in_base.as_ref());
@@ -285,9 +335,9 @@ impl Comparison {
             .values()
             .filter(|it| has_status(it, MergeStatus::Unclear));
 
-        for author in BTreeSet::from_iter(unclear.map(|it| it.foreign().author)) {
+        for author in BTreeSet::from_iter(unclear.map(|it| it.author.clone())) {
             let is_of_author =
-                |case: &Case, status| has_status(case, status) && case.foreign().author == author;
+                |case: &Case, status| has_status(case, status) && case.author == author;
             let unmerged = self
                 .cases
                 .iter()
@@ -315,10 +365,17 @@ impl Case {
         writer == Writer::Base && base == ConfigMatch::Differs && !self.is_data
     }
 
+    /// Returns the commit of its last write, if only the name makes that the branch's own.
+    pub(super) fn commit_by_name(&self, history: &History) -> Option<&str> {
+        let commit = &self.write.as_ref()?.commit.as_ref()?.hash;
+        let is_taken =
+            self.evidence.writer == Writer::Own && self.evidence.own != ConfigMatch::Same;
+        (is_taken && !history.own_commits.contains(commit)).then_some(commit)
+    }
+
     /// Describes it as the work of others.
     pub(super) fn foreign(&self) -> Foreign {
-        let author = self.write.as_ref().map(LastWrite::author);
-        Foreign::written(author.unwrap_or_default(), self.owner() == Owner::Unclear)
+        Foreign::written(self.author.clone(), self.owner() == Owner::Unclear)
     }
 }
 
@@ -333,13 +390,13 @@ impl Texts<'_> {
             own: ConfigMatch::Same,
             is_outdated: false,
             uses_outside_value: false,
-            edits_other_files: !self.files.edited.is_empty(),
+            may_edit_values: self.files.may_edit_values,
         }
     }
 }
 
-/// Returns the evidence on a node that `was` in the base, `is` in the checkout, and has this record.
-/// Its writer is not known yet.
+/// Returns the evidence on a node that `was` in the base, `is` in the checkout, and has this
+/// record. Its writer is not known yet.
 fn evidence_of_node(
     texts: Texts<'_>,
     was: Option<&NodeSummary>,

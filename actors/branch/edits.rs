@@ -7,7 +7,7 @@ use super::writers::History;
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
-use crate::trunk::Ancestry;
+use crate::trunk::{Ancestry, CommitRelation};
 use pravo_model::branch::{BranchEdits, BranchName, MergeStatus, PlannedEdit};
 use pravo_model::policy::PolicyChange;
 use pravo_model::{Address, Mode, Record};
@@ -31,6 +31,15 @@ pub struct BranchOrigin {
     pub name: Option<BranchName>,
     /// The files that differ.
     pub files: ChangedFiles,
+}
+
+/// The differences between a branch, its base and the state, before their owners are settled.
+pub struct BranchComparison {
+    base: CommitConfig,
+    own: CommitConfig,
+    origin: BranchOrigin,
+    history: History,
+    comparison: Comparison,
 }
 
 /// The part of a root that a branch edits.
@@ -68,12 +77,12 @@ impl EditScope {
     }
 }
 
-impl Branch {
+impl BranchComparison {
     /// Compares a branch with its base. Both were evaluated with the same records.
     ///
     /// # Errors
-    /// Fails if the branch edits what somebody else has changed, or if the state can't be read.
-    pub async fn of_edits(
+    /// Fails if the state can't be read.
+    pub async fn new(
         base: CommitConfig,
         own: CommitConfig,
         origin: BranchOrigin,
@@ -81,9 +90,10 @@ impl Branch {
         ancestry: Arc<dyn Ancestry>,
     ) -> Result<Self, RunError> {
         let history = History {
-            base: origin.base,
-            own_commits: origin.commits,
-            name: origin.name,
+            base: origin.base.clone(),
+            own_commits: origin.commits.clone(),
+            name: origin.name.clone(),
+            is_of_main: origin.is_current,
             ancestry,
         };
         let texts = Texts {
@@ -96,7 +106,72 @@ impl Branch {
                 Position::Behind
             },
         };
-        let mut comparison = Comparison::new(texts, recorded, &history).await?;
+        let comparison = Comparison::new(texts, recorded, &history).await?;
+        Ok(Self {
+            base,
+            own,
+            origin,
+            history,
+            comparison,
+        })
+    }
+
+    /// Returns true if the branch would change work that only its name makes its own.
+    pub fn relies_on_name(&self) -> bool {
+        !self.comparison.commits_by_name(&self.history).is_empty()
+    }
+
+    /// Gives up the work of the commits that came after `head`. The job of an older push may run
+    /// late, or again, and must not take back a newer one.
+    pub fn leave_later_commits(&mut self, head: &str, ancestry: &dyn Ancestry) {
+        let mut later = self.comparison.commits_by_name(&self.history);
+        later.retain(|commit| match ancestry.relations(head, &[commit])[..] {
+            [CommitRelation::Newer] => true,
+            [CommitRelation::Unrelated] => {
+                ancestry.header(commit).time > ancestry.header(head).time
+            }
+            _ => false,
+        });
+
+        self.comparison
+            .disown(&self.base, &self.history, |_, write, _| {
+                write
+                    .commit
+                    .as_ref()
+                    .is_some_and(|it| later.contains(&it.hash))
+            });
+    }
+
+    /// Gives up the work that the branch of `-base` has by now, at the commit `tip`. It comes from
+    /// an earlier branch of the same name. Without the configuration of that commit, any work may.
+    pub fn leave_merged_work(
+        &mut self,
+        tip: String,
+        config: Option<&CommitConfig>,
+        ancestry: Arc<dyn Ancestry>,
+    ) {
+        let main = History::of_main(tip, ancestry);
+        self.comparison
+            .disown(&self.base, &self.history, |item, write, recorded| {
+                config.is_none_or(|config| {
+                    let writer = main.writer(write, recorded, config.digests_of(item).as_ref());
+                    matches!(writer, Writer::Base | Writer::Named(MergeStatus::Merged))
+                })
+            });
+    }
+
+    /// Returns the part that the branch edits.
+    ///
+    /// # Errors
+    /// Fails if it edits what somebody else has changed.
+    pub async fn finish(self, recorded: Recorded<'_>) -> Result<Branch, RunError> {
+        let Self {
+            base,
+            own,
+            origin,
+            history,
+            mut comparison,
+        } = self;
 
         let nodes_of = |comparison: &Comparison, owners| {
             BTreeSet::from_iter(
@@ -143,27 +218,30 @@ impl Branch {
         let scope = EditScope {
             reference: origin.reference,
             is_current: origin.is_current,
-            name: history.name,
-            base_commit: history.base,
-            proven: proven(&base, &own, &comparison),
+            name: origin.name,
+            base_commit: origin.base,
+            proven: proven(&base, &own, &comparison, &history),
             base,
-            edited,
+            edited: edited.clone(),
             reached,
             own_policies,
         };
-        let branch = Self {
+        let branch = Branch {
             scope: Scope::Edits(scope),
             spelling: own.spelling(),
-            foreign_moves: comparison.foreign_moves(&own),
+            undo_steps: comparison.undo_steps(&own, recorded.records),
             own,
             foreign,
             foreign_values,
             outputs,
         };
         branch.refuse_conflicts(&comparison)?;
+        branch.refuse_undo_by_apply(|node| edited.contains(node))?;
         Ok(branch)
     }
+}
 
+impl Branch {
     /// Fails if the branch edits the work of others, or may do so.
     fn refuse_conflicts(&self, comparison: &Comparison) -> Result<(), RunError> {
         // An output destroys nothing, so only the note of an open branch stands in its way.
@@ -242,6 +320,10 @@ impl Branch {
             }
         }
 
+        let forgotten = plan
+            .changes
+            .iter()
+            .filter(|it| it.action == Action::Forget && !it.gone);
         let outputs = plan.outputs.changed.keys();
         let policies = plan.policies.iter().map(|it| &it.addr);
         Some(BranchEdits {
@@ -249,6 +331,7 @@ impl Branch {
             base: scope.base_commit.clone(),
             resources,
             removed,
+            forgotten: forgotten.map(|it| it.address.clone()).collect(),
             outputs: outputs
                 .map(|it| (it.clone(), in_base(Item::Output(it.clone()))))
                 .collect(),
@@ -300,16 +383,20 @@ fn is_needed(
         || !records.contains_key(node) && !own.with_dependents(vec![node]).is_disjoint(reached)
 }
 
-fn proven(base: &CommitConfig, own: &CommitConfig, comparison: &Comparison) -> BTreeSet<Address> {
+fn proven(
+    base: &CommitConfig,
+    own: &CommitConfig,
+    comparison: &Comparison,
+    history: &History,
+) -> BTreeSet<Address> {
     let nodes = base.nodes.iter().chain(&own.nodes);
     let matching = nodes.filter(|(_, it)| it.against_record == ConfigMatch::Same);
 
-    // After an amend or a squash, git no longer shows that the checkout has these writes.
-    let is_contained = |case: &Case| {
-        matches!(
-            case.evidence.writer,
-            Writer::Own | Writer::Named(MergeStatus::Merged)
-        )
+    // After an amend or a squash, git no longer shows that the checkout has these writes. The
+    // user is still told if the plan takes back what only the name makes the branch's own.
+    let is_contained = |case: &Case| match case.evidence.writer {
+        Writer::Own => case.evidence.is_edited || case.commit_by_name(history).is_none(),
+        writer => writer == Writer::Named(MergeStatus::Merged),
     };
     let contained = comparison
         .cases

@@ -20,6 +20,9 @@ pub struct ChangedFiles {
     pub edited: BTreeSet<PathBuf>,
     /// The files that have changed since on the branch that it started from.
     pub outdated: BTreeSet<PathBuf>,
+    /// True if the branch edits any file from which a job may make values, such as an encrypted
+    /// one.
+    pub may_edit_values: bool,
 }
 
 impl ChangedFiles {

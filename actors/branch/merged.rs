@@ -57,19 +57,15 @@ impl Branch {
     /// Compares the checkout of the main branch with the state.
     ///
     /// # Errors
-    /// Fails if the state can't be read, or if `-target` names a resource that a branch has moved.
+    /// Fails if the state can't be read, or if `-target` names something that no apply can take
+    /// back.
     pub async fn of_merged_work(
         own: CommitConfig,
         checkout: MainCheckout,
         recorded: Recorded<'_>,
         ancestry: Arc<dyn Ancestry>,
     ) -> Result<Self, RunError> {
-        let history = History {
-            base: checkout.commit,
-            own_commits: BTreeSet::new(),
-            name: None,
-            ancestry,
-        };
+        let history = History::of_main(checkout.commit, ancestry);
         let texts = Texts {
             base: &own,
             own: &own,
@@ -125,13 +121,9 @@ impl Branch {
         }
 
         let names_value = |name: &&Address| values.clone().any(|it| it.is_named_by(name));
-        let foreign_moves = comparison.foreign_moves(&own);
-        let named_move = foreign_moves.iter().find(|(from, to)| {
-            [from, to]
-                .iter()
-                .any(|it| is_target(&Item::Node((**it).clone())))
-        });
-        let named_move = named_move.map(|(from, to)| (from.clone(), to.clone()));
+        let undo_steps = comparison.undo_steps(&own, recorded.records);
+        let mut undone = BTreeSet::from_iter(comparison.cases.keys().filter_map(Item::node));
+        undone.retain(|it| is_target(&Item::Node((*it).clone())));
 
         let scope = MergedScope {
             history,
@@ -152,13 +144,11 @@ impl Branch {
             own,
             foreign,
             foreign_values,
-            foreign_moves,
+            undo_steps,
             outputs,
         };
-        match named_move {
-            Some((from, to)) => Err(branch.moved_away(&from, &to)),
-            None => Ok(branch),
-        }
+        branch.refuse_undo_by_apply(|node| undone.contains(node))?;
+        Ok(branch)
     }
 
     /// Returns true if a plan with `-skip-unmerged` has to leave an output as it is recorded.
@@ -210,13 +200,13 @@ impl Branch {
                 || writer(Some(&it.digests)) == Writer::Named(MergeStatus::Merged)
         });
         let only_follows = is_unclear && is_merged && planned.is_some() && !has_other_files;
-        (!only_follows).then(|| Foreign::written(write.author(), is_unclear))
+        (!only_follows).then(|| Foreign::written(scope.history.author(&write), is_unclear))
     }
 }
 
 /// Returns the resources that an unmerged branch has changed only because they read one that it
-/// edits. They fit the checkout as long as that is read as it is recorded, and have to be taken back
-/// together with it.
+/// edits. They fit the checkout as long as that is read as it is recorded, and have to be taken
+/// back together with it.
 fn followers(
     own: &CommitConfig,
     foreign: &BTreeMap<Address, Foreign>,
@@ -234,7 +224,7 @@ fn followers(
             let write = records.get(&address).map(|it| LastWrite::of_record(it));
             let follows = |write: LastWrite| {
                 write.branch.is_some()
-                    && write.author() == left.author
+                    && history.author(&write) == left.author
                     && history.writer(&write, None, None) != Writer::Base
             };
             if !foreign.contains_key(&address) && write.is_some_and(follows) {

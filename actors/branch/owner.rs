@@ -49,7 +49,7 @@ pub(super) struct Evidence {
     /// base is evaluated with the same value, so an edit of that does not show in the texts.
     pub(super) uses_outside_value: bool,
     /// True if the branch edits a file that such a value may be made from.
-    pub(super) edits_other_files: bool,
+    pub(super) may_edit_values: bool,
 }
 
 /// The answer to who owns something.
@@ -118,8 +118,11 @@ fn owner_of_difference(evidence: Evidence) -> Owner {
     match evidence.writer {
         _ if evidence.is_outdated => Owner::Others,
         Writer::Base if may_be_value => Owner::Branch,
-        Writer::Named(MergeStatus::Unclear) if may_be_value && is_up_to_date => Owner::Unclear,
-        Writer::Outside if may_be_value && is_up_to_date && evidence.edits_other_files => {
+        // Such a value may also differ in each job, as the hash of its commit does. So only a
+        // branch that may have edited it is stopped.
+        Writer::Named(MergeStatus::Unclear) | Writer::Outside
+            if may_be_value && is_up_to_date && evidence.may_edit_values =>
+        {
             Owner::Unclear
         }
         // A job of the base may have failed, or never started. A branch that has all its commits

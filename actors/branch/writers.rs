@@ -3,7 +3,7 @@
 //! A record names its writer. For all else only the log does, which is read backwards.
 
 use super::Item;
-use super::foreign::Author;
+use super::foreign::{Author, Undo};
 use super::owner::Writer;
 use crate::run::RunError;
 use crate::trunk::{Ancestry, CommitRelation};
@@ -21,7 +21,18 @@ const FIRST_READ: usize = 8;
 #[derive(Clone, Debug, Default)]
 pub(super) struct LastWrite {
     pub(super) commit: Option<Commit>,
-    pub(super) branch: Option<(BranchName, Edit)>,
+    pub(super) branch: Option<BranchWrite>,
+}
+
+/// The note of a write by a branch with a name.
+#[derive(Clone, Debug)]
+pub(super) struct BranchWrite {
+    name: BranchName,
+    /// The commit at which the branch has left its base.
+    base: String,
+    edit: Edit,
+    /// The command that has to undo it, if an apply of the old text would not.
+    pub(super) undo: Option<Undo>,
 }
 
 /// The commits by which a checkout tells its own writes and those of its base from all others.
@@ -31,6 +42,8 @@ pub(super) struct History {
     /// The commits that were made on the branch since then.
     pub(super) own_commits: BTreeSet<String>,
     pub(super) name: Option<BranchName>,
+    /// True if the base is the newest commit of the main branch.
+    pub(super) is_of_main: bool,
     pub(super) ancestry: Arc<dyn Ancestry>,
 }
 
@@ -47,7 +60,16 @@ impl LastWrite {
         match record.branch_note() {
             Some(note) => Self {
                 commit: Some(note.commit.clone()),
-                branch: Some((note.branch.clone(), note.edit.clone())),
+                branch: Some(BranchWrite {
+                    name: note.branch.clone(),
+                    base: note.base.clone(),
+                    edit: note.edit.clone(),
+                    undo: match &note.moved_from {
+                        Some(from) => Some(Undo::MoveTo(from.clone())),
+                        None => (note.edit.before.is_none() && record.extras.is_imported)
+                            .then_some(Undo::Forget),
+                    },
+                }),
             },
             None => Self::of_commit(record.extras.commit.as_deref()),
         }
@@ -68,6 +90,7 @@ impl LastWrite {
     /// for the item, if the log notes that, and `recorded` is the one that the state has now.
     fn of_transaction(
         transaction: &Transaction,
+        item: &Item,
         in_base: Option<&Option<String>>,
         recorded: Option<String>,
     ) -> Self {
@@ -78,19 +101,17 @@ impl LastWrite {
             if edit.is_empty() {
                 return Self::of_commit(Some(&edits.base));
             }
-            branch = Some((edits.branch.clone(), edit));
+            let is_forgotten = item.node().is_some_and(|it| edits.forgotten.contains(it));
+            branch = Some(BranchWrite {
+                name: edits.branch.clone(),
+                base: edits.base.clone(),
+                edit,
+                undo: is_forgotten.then_some(Undo::Import),
+            });
         }
 
         let commit = transaction.holder.commit.clone();
         Self { commit, branch }
-    }
-
-    pub(super) fn author(&self) -> Author {
-        match (&self.branch, &self.commit) {
-            (Some((branch, _)), _) => Author::Branch(branch.clone()),
-            (None, Some(commit)) => Author::Commit(commit.hash.clone()),
-            (None, None) => Author::Unknown,
-        }
     }
 }
 
@@ -128,6 +149,17 @@ fn items_of(transaction: &Transaction) -> BTreeMap<Item, Option<&Option<String>>
 }
 
 impl History {
+    /// Returns the history of the main branch at its newest commit.
+    pub(super) fn of_main(commit: String, ancestry: Arc<dyn Ancestry>) -> Self {
+        Self {
+            base: commit,
+            own_commits: BTreeSet::new(),
+            name: None,
+            is_of_main: true,
+            ancestry,
+        }
+    }
+
     /// Asks git about the commits of many writes at once, so that [`History::writer`] need not.
     pub(super) fn look_up<'a>(&self, writes: impl Iterator<Item = &'a LastWrite>) {
         let commits = writes.filter_map(|it| Some(it.commit.as_ref()?.hash.as_str()));
@@ -153,17 +185,44 @@ impl History {
             return Writer::Own;
         }
 
-        // A commit that the clone lacks counts like one of another branch, so the answer does not
-        // depend on which branches were fetched.
-        let is_contained = commit.hash == self.base
-            || self.ancestry.relations(&self.base, &[&commit.hash]) == [CommitRelation::Older];
+        let is_contained = self.contains(&commit.hash);
         match &write.branch {
             _ if is_contained && !commit.dirty => Writer::Base,
-            Some((branch, _)) if Some(branch) == self.name.as_ref() => Writer::Own,
-            Some((_, edit)) => Writer::Named(edit.status(recorded, in_base)),
+            Some(branch) if Some(&branch.name) == self.name.as_ref() => Writer::Own,
+            Some(branch) => branch.seen_from(recorded, in_base),
             None if is_contained => Writer::Outside,
             None => Writer::Unnamed,
         }
+    }
+
+    /// Returns the author of a write, for messages.
+    pub(super) fn author(&self, write: &LastWrite) -> Author {
+        match (&write.branch, &write.commit) {
+            (Some(BranchWrite { name, base, .. }), _) => {
+                let is_stacked = self.is_of_main && !self.contains(base);
+                Author::Branch(name.clone(), is_stacked.then(|| base.clone()))
+            }
+            (None, Some(commit)) => Author::Commit(commit.hash.clone()),
+            (None, None) => Author::Unknown,
+        }
+    }
+
+    /// Returns true if the base has a commit. One that the clone lacks counts like one of another
+    /// branch, so the answer does not depend on which branches were fetched.
+    fn contains(&self, commit: &str) -> bool {
+        commit == self.base
+            || self.ancestry.relations(&self.base, &[commit]) == [CommitRelation::Older]
+    }
+}
+
+impl BranchWrite {
+    /// Returns its writer as a checkout of another branch sees it.
+    pub(super) fn seen_from(
+        &self,
+        recorded: Option<&ConfigDigests>,
+        checkout: Option<&ConfigDigests>,
+    ) -> Writer {
+        Writer::Named(self.edit.status(recorded, checkout))
     }
 }
 
@@ -187,10 +246,8 @@ pub(super) async fn search_log(
         for transaction in state.some_transactions(next).await.into_whole()? {
             for (item, in_base) in items_of(&transaction) {
                 if let Some(recorded) = wanted.remove(&item) {
-                    found.insert(
-                        item,
-                        LastWrite::of_transaction(&transaction, in_base, recorded),
-                    );
+                    let write = LastWrite::of_transaction(&transaction, &item, in_base, recorded);
+                    found.insert(item, write);
                 }
             }
         }

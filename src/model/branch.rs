@@ -12,7 +12,7 @@ pub use edit::{ConfigDigests, Edit, MergeStatus};
 use crate::transaction::Commit;
 use crate::{Address, Mode, Record};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Identifies a branch through amends and rebases. Two people may choose the same name, so the
 /// actor is a part of it.
@@ -33,7 +33,9 @@ pub struct BranchNote {
     /// The commit of the apply.
     #[serde(flatten)]
     pub commit: Commit,
-    /// The difference from the base of the branch.
+    /// The commit at which the branch has left its base.
+    pub base: String,
+    /// The difference from that base.
     #[serde(flatten)]
     pub edit: Edit,
     /// The address that the base has for the resource, if the branch has moved it.
@@ -56,6 +58,9 @@ pub struct BranchEdits {
     /// base. Here and below, `None` means that the base lacks it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub removed: BTreeMap<Address, Option<String>>,
+    /// Those of them whose objects stay.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub forgotten: BTreeSet<Address>,
     /// The outputs, each with the digest of its value in the base.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub outputs: BTreeMap<String, Option<String>>,
@@ -153,6 +158,7 @@ impl WriteOrigin<'_> {
         record.extras.branch = Some(Box::new(BranchNote {
             branch: edits.branch.clone(),
             commit: commit.clone(),
+            base: edits.base.clone(),
             edit,
             moved_from: moved_earlier.or_else(|| planned.moved_from.clone()),
         }));

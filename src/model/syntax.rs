@@ -161,6 +161,14 @@ impl Syntax {
         self == Self::Terraform
     }
 
+    /// Returns the flag that selects resources.
+    pub fn selecting_flag(self) -> &'static str {
+        match self {
+            Self::Cue => "-only",
+            Self::Terraform => "-target",
+        }
+    }
+
     /// Returns the setting that lets one apply make all its rounds.
     pub fn rounds_setting(self) -> &'static str {
         match self {

@@ -49,7 +49,8 @@ unmerged differs differs value,files    Others Others  -
 unclear  differs differs -              Others Others  Unclear
 unclear  unknown unknown -              Nobody Nobody  Nobody
 unclear  differs differs edited         Both   Both    -
-unclear  differs differs value          Others Unclear -
+unclear  differs differs value          Others Others  -
+unclear  differs differs value,files    Others Unclear -
 ";
 
 fn writer(word: &str) -> Writer {
@@ -84,7 +85,7 @@ fn evidence(words: &[&str], position: Position) -> Evidence {
         is_edited: has("edited"),
         is_outdated: has("outdated"),
         uses_outside_value: has("value"),
-        edits_other_files: has("files"),
+        may_edit_values: has("files"),
     }
 }
 

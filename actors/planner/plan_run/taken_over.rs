@@ -103,8 +103,8 @@ impl PlanRun<'_> {
         })
     }
 
-    /// Returns true if the base would change the recorded object, and the refreshed one too. Returns
-    /// `None` if its provider can't tell.
+    /// Returns true if the base would change the recorded object, and the refreshed one too.
+    /// Returns `None` if its provider can't tell.
     async fn differs_from_base(&self, candidate: &Candidate<'_>) -> Option<bool> {
         let Candidate { record, base, .. } = candidate;
         let (context, decl) = (self.context, &base.node.decl);

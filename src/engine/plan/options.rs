@@ -40,7 +40,8 @@ pub struct PlanOptions {
     /// that is planned.
     pub base: Option<String>,
     /// If true, leaves alone what branches have applied that the checkout has not merged, as
-    /// `-skip-unmerged` does. The resources that [`Selection::Only`] names are taken back from them.
+    /// `-skip-unmerged` does. The resources that [`Selection::Only`] names are taken back from
+    /// them.
     pub skip_unmerged: bool,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,

@@ -4,10 +4,11 @@ use super::commits::{self, SECRETS_FILE};
 use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
-use crate::platform::git::{MergeBase, checkout_of};
+use crate::platform::git::{MergeBase, Snapshot, checkout_of};
 use pravo_actors::applied_records;
 use pravo_actors::branch::{
-    Branch, ChangedFiles, CommitConfig, ConfigRole, MainCheckout, OutsideValues, Recorded,
+    Branch, BranchComparison, ChangedFiles, CommitConfig, ConfigRole, MainCheckout, OutsideValues,
+    Recorded,
 };
 use pravo_model::branch::BranchName;
 use pravo_model::text::one_line;
@@ -69,6 +70,7 @@ fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Res
             root: context.root.clone(),
             edited: BTreeSet::new(),
             outdated: BTreeSet::new(),
+            may_edit_values: false,
         },
         selection: pending_run.options.selection.clone(),
     };
@@ -114,7 +116,13 @@ fn find_edits(
         ConfigRole::Branch,
     )?;
 
-    let was = evaluate_base(pending_run, &base, records, &outside);
+    let was = evaluate_commit(
+        pending_run,
+        &base.snapshot,
+        records,
+        &origin.files,
+        ConfigRole::Base(&outside),
+    );
     base.snapshot
         .check()
         .map_err(|it| format!("{flag}: {it}"))?;
@@ -141,33 +149,62 @@ fn find_edits(
     }
 
     let was = was.unwrap_or_default();
-    context.wait(Branch::of_edits(
-        was,
-        own,
-        base.origin,
-        recorded,
-        context.ancestry(),
-    ))
+    let comparison = BranchComparison::new(was, own, origin.clone(), recorded, context.ancestry());
+    let mut comparison = context.wait(comparison)?;
+    limit_name(pending_run, &base, records, &mut comparison);
+    context.wait(comparison.finish(recorded))
 }
 
-/// Evaluates the base of a branch. Returns `None` if it has no root for this state.
-fn evaluate_base(
+/// Keeps the name of a branch from owning work that is newer than the checkout, or already merged.
+fn limit_name(
     pending_run: &PendingRun<'_>,
     base: &MergeBase,
     records: &Records,
-    outside: &OutsideValues,
+    comparison: &mut BranchComparison,
+) {
+    let context = pending_run.context;
+    if let Some(head) = context.holder().commit {
+        comparison.leave_later_commits(&head.hash, &*context.ancestry());
+    }
+    if base.origin.is_current || !comparison.relies_on_name() {
+        return;
+    }
+
+    // If the tip can't be evaluated here, the branch is told to rebase.
+    let snapshot = context
+        .git()
+        .at_top()
+        .and_then(|git| context.snapshots.of(&git, &base.tip));
+    let config = snapshot.ok().and_then(|snapshot| {
+        let config = evaluate_commit(
+            pending_run,
+            &snapshot,
+            records,
+            &base.origin.files,
+            ConfigRole::Branch,
+        );
+        Some(config.ok()?.unwrap_or_default())
+    });
+    comparison.leave_merged_work(base.tip.clone(), config.as_ref(), context.ancestry());
+}
+
+/// Evaluates another commit. Returns `None` if it has no root for this state.
+fn evaluate_commit(
+    pending_run: &PendingRun<'_>,
+    snapshot: &Arc<Snapshot>,
+    records: &Records,
+    files: &ChangedFiles,
+    role: ConfigRole<'_>,
 ) -> Result<Option<CommitConfig>, Error> {
     let (context, root) = (pending_run.context, &pending_run.specification);
 
     // All that a planned output of another root reaches then differs between the two texts.
-    let of_base = context
+    let of_commit = context
         .without_planned_outputs()
-        .for_snapshot(Arc::clone(&base.snapshot));
-    let found = commits::load(&of_base)?.filter(|it| commits::have_same_state(context, root, it));
-
-    let (files, role) = (&base.origin.files, ConfigRole::Base(outside));
+        .for_snapshot(Arc::clone(snapshot));
+    let found = commits::load(&of_commit)?.filter(|it| commits::have_same_state(context, root, it));
     found
-        .map(|it| evaluate(pending_run, &of_base, it, records, files, role))
+        .map(|it| evaluate(pending_run, &of_commit, it, records, files, role))
         .transpose()
 }
 
@@ -202,9 +239,10 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
     commits::refuse_generated_sources(context, root, |it| base.snapshot.shares(it))
         .map_err(with_advice)?;
 
-    let name = context
-        .given_branch()
-        .or_else(|| base.current_branch.clone());
+    // Each clone has its own copy of the base's branch, so that name identifies no work.
+    let is_base = |name: &String| reference == name || reference.ends_with(&format!("/{name}"));
+    let current = base.current_branch.clone().filter(|it| !is_base(it));
+    let name = context.given_branch().or(current);
     base.origin.name = name.map(|name| BranchName {
         name,
         actor: context.holder().who().to_owned(),
@@ -238,7 +276,7 @@ fn outside_values(
     // be made from.
     let has_secrets = is_outside(SECRETS_FILE);
     let name = match (has_secrets, context.tags.is_empty()) {
-        _ if files.edited.is_empty() => None,
+        _ if !files.may_edit_values => None,
         (true, _) => Some(format!("values such as those of {SECRETS_FILE}")),
         (false, false) => Some("values such as those of -t".to_owned()),
         (false, true) => None,

@@ -14,6 +14,8 @@ pub(crate) struct MergeBase {
     pub(crate) origin: BranchOrigin,
     /// The branch that is checked out, unless that is a bare commit.
     pub(crate) current_branch: Option<String>,
+    /// The commit that the other branch has now.
+    pub(crate) tip: String,
     pub(crate) snapshot: Arc<Snapshot>,
 }
 
@@ -63,8 +65,12 @@ impl MergeBase {
             let others = names.into_iter().filter(|name| !is_source(Path::new(name)));
             others.map(|name| top.join(name)).collect()
         };
+        let edited = git.changed_files(&[&commit])?;
+        let may_have_values =
+            |name: &String| !is_source(Path::new(name)) || name.contains(".tfvars");
         let files = ChangedFiles {
-            edited: other_files(git.changed_files(&[&commit])?),
+            may_edit_values: edited.iter().any(may_have_values),
+            edited: other_files(edited),
             outdated: other_files(git.changed_files(&[&commit, &other])?),
             top: top.clone(),
             root: root.to_owned(),
@@ -74,6 +80,7 @@ impl MergeBase {
         Ok(Self {
             snapshot: snapshot.map_err(|it| format!("{it}; plan without -base"))?,
             current_branch: git.current_branch(),
+            tip: other.clone(),
             origin: BranchOrigin {
                 reference: reference.to_owned(),
                 is_current: commit == other,
