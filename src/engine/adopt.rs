@@ -204,7 +204,7 @@ fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(),
         return Ok(());
     };
 
-    match crate::kind::folder::take_over::sync_of(&state) {
+    match crate::kind::folder::link::take_over::sync_of(&state) {
         Some(sync)
             if sync.has_unexported_changes() || sync.has_changes() && options.state.is_none() =>
         {

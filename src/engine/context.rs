@@ -22,7 +22,6 @@ pub(crate) use plugins::RunPlugins;
 pub(crate) use state_edit::StateEdit;
 pub(crate) use upstream::{UpstreamState, name_of};
 
-use crate::backend::lock_share::TfstateLockShare;
 use crate::error::Error;
 use crate::invocation::Invocation;
 use crate::other_roots::OtherRoots;
@@ -35,7 +34,7 @@ use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Locker, State};
 use std::collections::BTreeMap;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
 /// The context of one operation.
 #[derive(Clone)]
@@ -55,8 +54,6 @@ pub(crate) struct Context {
     /// The facts that were found out about a Terraform folder.
     pub(crate) folder_facts: Arc<FolderFacts>,
 
-    /// The share in Terraform's lock, from the first change until the state is published.
-    pub(crate) lock_share: Arc<Mutex<Option<TfstateLockShare>>>,
     /// The system variables of `-T`, the same for the whole operation.
     system: Option<Vec<(String, String)>>,
     /// The variables of a saved plan or a quiet run, which override those of the process.
@@ -146,7 +143,6 @@ impl ContextGuard {
             run_plugins: None,
             snapshots: Arc::default(),
             folder_facts: Arc::default(),
-            lock_share: Arc::default(),
             pinned_variables: Arc::default(),
             upstream: Arc::default(),
             other_roots: project.other_roots.clone(),
@@ -184,14 +180,6 @@ impl Deref for ContextGuard {
 
 impl Drop for ContextGuard {
     fn drop(&mut self) {
-        if let Some(lock_share) = self
-            .lock_share
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take()
-        {
-            self.warn(&lock_share.give_up(&self.storage));
-        }
         self.storage.leave_seals();
         self.storage.leave_buckets();
     }

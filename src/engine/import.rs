@@ -8,10 +8,10 @@ use crate::context::{Context, StateEdit};
 use crate::document::Change;
 use crate::error::Error;
 use crate::kind::OpenedState;
+use crate::kind::folder::link::Extent;
 use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
 use crate::state::StateFile;
-use crate::state::publish_after;
 use pravo_actors::Options;
 use pravo_model::{Address, Spelling, Step, TransactionId};
 use pravo_plan::Action;
@@ -106,16 +106,14 @@ impl Project {
                 )?
             }
         };
-        let begun = state_file
-            .as_ref()
-            .map_or_else(|| run.begin_changes(), |_| Ok(()));
-        let imported = begun.and_then(|()| {
-            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))
-        });
-
+        let import = || run.call(|it| it.import(address.clone(), id.to_owned(), file.is_some()));
         let imported = match state_file {
-            Some(edited) => imported.and_then(|it| edited.write(context).map(|()| it))?,
-            None => publish_after(context.folder(), imported)?,
+            Some(edited) => import().and_then(|it| edited.write(context).map(|()| it))?,
+            None => {
+                let changes = run.begin_changes(Extent::Records)?;
+                let imported = run.finish_moves(&changes).and_then(|()| import());
+                changes.finish(imported)?
+            }
         };
         if let Some(file) = file {
             let (schema, config) = imported
@@ -134,11 +132,7 @@ impl Project {
 
 /// Starts the engine on the contents of a state file.
 fn start_on(context: &Context, file: &StateFile, cancel: &CancelToken) -> Result<Run, Error> {
-    let opened = OpenedState {
-        state: file.state.clone(),
-        seal: None,
-        is_temporary: true,
-    };
+    let opened = OpenedState::temporary(file.state.clone());
     let root = context.kind.load(context)?;
     let options = Options::default();
     Run::with(context, root, opened, options, StartMode::Whole, cancel)

@@ -16,6 +16,7 @@ use crate::invocation::Invocation;
 use crate::platform::git::Snapshot;
 use crate::project::Project;
 use crate::storage::Storage;
+use crate::tfstate::FileBehind;
 use folder::Folder;
 use pravo_model::Data;
 use pravo_plan::saved::TerraformInputs;
@@ -48,6 +49,28 @@ pub(crate) struct OpenedState {
     pub(crate) seal: Option<Arc<Sealed>>,
     /// True if it is only in memory, so that nothing may be applied to it.
     pub(crate) is_temporary: bool,
+    /// The local state file, if it is missing or older than the records.
+    pub(crate) file_behind: Option<FileBehind>,
+}
+
+impl OpenedState {
+    /// Returns a state that lasts.
+    pub(crate) fn stored(state: State, seal: Option<Arc<Sealed>>) -> Self {
+        Self {
+            state,
+            seal,
+            is_temporary: false,
+            file_behind: None,
+        }
+    }
+
+    /// Returns a copy in memory.
+    pub(crate) fn temporary(state: State) -> Self {
+        Self {
+            is_temporary: true,
+            ..Self::stored(state, None)
+        }
+    }
 }
 
 impl Project {
@@ -151,11 +174,7 @@ impl Context {
         }
 
         let (state, seal) = self.storage.open_with_seal(&settings.state)?;
-        let stored = OpenedState {
-            state,
-            seal,
-            is_temporary: false,
-        };
+        let stored = OpenedState::stored(state, seal);
         match self.folder().zip(settings.backend.as_ref()) {
             Some((folder, backend)) => {
                 folder.take_over_if_due(stored, backend, settings, access, declared)

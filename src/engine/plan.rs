@@ -28,7 +28,6 @@ use crate::project::Project;
 use crate::retry::{self, AttemptScope};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
-use crate::state::{publish_after, publish_after_apply, publish_during};
 use crate::{search, stored};
 use pravo_actors::{ApplyOptions, Options};
 use pravo_model::policy::GrantedApprovals;
@@ -242,17 +241,19 @@ impl Planned {
         let waiting = plan.postponed.waiting.clone();
         earlier.split.clone_from(&plan.postponed.split);
         let added_rules = Vec::from_iter(plan.policies.iter().filter_map(|it| it.after.clone()));
-        let outcome = self.run.apply_and_publish(admitted, plan, publish_during);
+        let begun = self.run.begin_apply(&plan);
+        let outcome = begun.map(|it| (self.run.apply(&it, admitted, plan), it));
         drop(self.run);
-        if let Err(error) = &outcome
-            && self.options.cancel.is_cancelled()
-        {
-            successor::note_failure(&self.context, &self.options, error);
-        }
-
-        let publish =
-            |result| publish_after_apply(self.context.folder(), result, self.options.lock_timeout);
-        let outcome = outcome.or_else(|error| publish_after(self.context.folder(), Err(error)))?;
+        let failed = |error: Error| {
+            if self.options.cancel.is_cancelled() {
+                successor::note_failure(&self.context, &self.options, &error);
+            }
+            error
+        };
+        let (outcome, writes) = match outcome.map_err(failed)? {
+            (Ok(outcome), writes) => (outcome, writes),
+            (Err(error), writes) => return writes.finish(Err(failed(error))),
+        };
 
         Arc::make_mut(&mut earlier.work).add(&changes, &outcome);
         changes.retain(|change| outcome.done.contains_key(&change.address));
@@ -272,7 +273,7 @@ impl Planned {
             None => NextRound::Nothing,
         };
         Ok(Round {
-            applied: publish(expected.finish(outcome))?,
+            applied: writes.finish_apply(expected.finish(outcome), self.options.lock_timeout)?,
             next,
             work: earlier,
         })

@@ -10,6 +10,7 @@
 //! runs them.
 
 mod access;
+mod apply;
 mod branch;
 mod checkout;
 mod commits;
@@ -28,21 +29,18 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
-use crate::kind::folder::take_over::sync_of;
+use crate::kind::folder::link::take_over::sync_of;
 use crate::kind::{OpenedState, StateAccess};
-use crate::retry::{self, AttemptScope};
+use crate::tfstate::FileBehind;
 use crate::validate;
 use access::{SealStatus, state_access, writes_later};
 use crossbeam_channel::{Receiver, bounded, select};
 use pending::{PendingRun, StartChecks, locker_for, seal_status};
 use positions::BlockPositions;
 use pravo_actors::plugin::EarlyPlugins;
-use pravo_actors::{
-    Applied, ApplyOptions, LastCheck, Options, RunError, Session, SessionInputs, WritePolicy,
-};
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_actors::{Options, RunError, Session, SessionInputs, WritePolicy};
 use pravo_model::policy::{Policies, Rule};
-use pravo_model::{Address, Data, Event, Mode, Spelling, StateLocation};
+use pravo_model::{Address, Data, Event, Spelling, StateLocation};
 use pravo_plan::saved::PlanInputs;
 use pravo_plan::stale::expected;
 use pravo_plan::{EqualTfstate, Plan};
@@ -54,15 +52,11 @@ use pravo_store::plans::Baseline;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// The time for which events are batched after one was delivered. Waking a thread for each would
 /// slow the actors.
 const EVENT_PAUSE: Duration = Duration::from_millis(10);
-
-/// The part of an apply that the actors do.
-pub(crate) type Steps<'a> = Box<dyn FnOnce() -> Result<Applied, Error> + 'a>;
 
 /// The kind of input that a run starts from, which decides the checks before it starts.
 #[derive(Clone, Copy)]
@@ -108,6 +102,8 @@ pub(crate) struct Run {
     positions: BlockPositions,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
+    /// The local state file, if it was missing or old when the state was opened.
+    file_behind: Option<FileBehind>,
     /// True if the state is only in memory, because it has not been taken over yet.
     pub(crate) is_temporary: bool,
     /// The setting `rounds` of the root.
@@ -118,8 +114,6 @@ pub(crate) struct Run {
     is_unprepared: bool,
     /// True if the moves of a killed command are finished only in memory.
     has_unfinished_moves: bool,
-    /// True if a step has ended since the progress was last published.
-    has_recorded: AtomicBool,
     /// True once the listener has heard of its end.
     has_ended: bool,
 }
@@ -267,12 +261,12 @@ impl Run {
             spelling,
             positions,
             backend,
+            file_behind: opened.file_behind,
             is_temporary: opened.is_temporary,
             wants_rounds,
             carries_writes: conventions.carries_writes,
             is_unprepared,
             has_unfinished_moves,
-            has_recorded: AtomicBool::new(false),
             has_ended: false,
         })
     }
@@ -294,13 +288,7 @@ impl Run {
             let events = &self.events;
             let context = &self.context;
             let positions = &self.positions;
-            let has_recorded = &self.has_recorded;
-            let emit = move |event| {
-                if matches!(event, Event::Completed { .. } | Event::Failed { .. }) {
-                    has_recorded.store(true, Ordering::Relaxed);
-                }
-                context.emit(&positions.add_to_event(event));
-            };
+            let emit = move |event| context.emit(&positions.add_to_event(event));
             scope.spawn(move || relay_events(events, &ended, emit));
 
             work(self.session())
@@ -321,137 +309,6 @@ impl Run {
         Ok(())
     }
 
-    /// Applies a plan to a state that is not published.
-    pub(crate) fn apply(&self, options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
-        self.apply_and_publish(options, plan, |_, _, _, apply| apply())
-    }
-
-    /// Applies a plan. If that changes Terraform's file, `publish_during` gets to run the steps.
-    pub(crate) fn apply_and_publish(
-        &self,
-        mut options: ApplyOptions,
-        plan: Plan,
-        publish_during: impl FnOnce(
-            Folder<'_>,
-            &CancelToken,
-            &AtomicBool,
-            Steps<'_>,
-        ) -> Result<Applied, Error>,
-    ) -> Result<Applied, Error> {
-        self.check_commands(&plan)?;
-        self.check_against_tfstate(&plan)?;
-        if let Some(error) = &self.unrecovered {
-            return Err(error.clone().into());
-        }
-        if !self.context.storage.has_scratch_states {
-            self.context.storage.wait_out_outages(&self.cancel);
-        }
-
-        // The plan may have had read-only credentials. Find that out before anything is changed.
-        if self.is_unprepared {
-            self.context.storage.writer(self.locker.state().clone())?;
-        }
-
-        let moves_or_imports = plan
-            .changes
-            .iter()
-            .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
-        let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
-
-        // Terraform's file also has the sensitive marks and the edges of unchanged objects.
-        let changes_file = self.publishing() != Publishing::Off
-            && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
-                || plan.outputs.to_write().next().is_some());
-        let will_change = plan.has_changes()
-            || self.has_unfinished_moves
-            || moves_or_imports
-            || !drift.is_empty()
-            || changes_file;
-
-        // From here on, a newer file of Terraform's is a conflict. An empty apply must not cause
-        // that.
-        if will_change {
-            self.begin_changes()?;
-        }
-        options.last_check = self.last_check(options.later.is_some(), will_change);
-
-        if let Some((folder, backend)) = self.folder()
-            && !self.is_temporary
-        {
-            folder.note_place(backend, self.locker.state())?;
-        }
-
-        let is_whole = plan.seen.is_whole
-            && plan.postponed.open.is_empty()
-            && options.later.as_ref().is_none_or(Vec::is_empty);
-
-        // An object uses the output of another root until an apply has taken it away. So the old
-        // reads are dropped only once the whole root is up to date.
-        self.add_reads();
-        let apply = || self.call(|session| session.apply_under(options, plan));
-        let mut applied = match self.context.folder() {
-            Some(folder) if will_change && self.publishing() != Publishing::Off => {
-                self.has_recorded.store(false, Ordering::Relaxed);
-                publish_during(folder, &self.cancel, &self.has_recorded, Box::new(apply))?
-            }
-            _ => apply()?,
-        };
-        if is_whole && applied.error.is_none() && applied.left.is_none() && !applied.plans_again {
-            self.drop_old_reads();
-        }
-        if let Some(error) = &mut applied.error {
-            self.positions.add_to_error(error);
-        }
-
-        if applied.error.is_none() && !drift.is_empty() {
-            self.accept_drift(&drift)?;
-        }
-        Ok(applied)
-    }
-
-    /// Returns what an apply has to do once it has its locks, if there is anything.
-    fn last_check(&self, is_saved: bool, will_change: bool) -> Option<LastCheck> {
-        let state = self.locker.state().clone();
-        let is_published = self.publishing() == Publishing::UnderLock
-            || sync_of(&state).is_some_and(TfstateSync::has_begun_to_publish);
-
-        // While this apply waited for its locks, other roots may have changed. And another job may
-        // have published the state as complete, or even released Terraform's lock.
-        let checks_outputs = !self.lock_timeout.is_zero();
-        let notes_changes = is_published && will_change;
-        if !checks_outputs && !notes_changes {
-            return None;
-        }
-
-        let context = self.context.clone();
-        let own = self.location.clone();
-        let backend = self.backend.clone().filter(|_| notes_changes);
-        let cancel = self.cancel.clone();
-        Some(LastCheck(Box::new(move || {
-            if checks_outputs {
-                context.check_outputs(&own, is_saved)?;
-            }
-            if let Some((folder, backend)) = context.folder().zip(backend.as_ref()) {
-                folder
-                    .begin_changes(backend, &state, &cancel)
-                    .map_err(Error::into_run_error)?;
-            }
-            Ok(())
-        })))
-    }
-
-    /// Accepts the drift of resources, each given with true if it was gone. One that an apply has
-    /// fixed since is left alone.
-    fn accept_drift(&self, drift: &BTreeMap<Address, bool>) -> Result<(), Error> {
-        let records = self.context.wait(self.locker.state().records())?;
-        let unchanged = records
-            .values()
-            .filter(|it| it.is_marked() && drift.get(&it.addr) == Some(&it.gone));
-        let unchanged = unchanged.map(|it| it.as_ref().clone()).collect();
-        self.context
-            .wait(self.locker.accept_drift(unchanged, self.carries_writes))
-    }
-
     /// Fails if the run has a pulled copy in place of the state, so that its plan can only be
     /// shown.
     pub(crate) fn refuse_copy(&self) -> Result<(), Error> {
@@ -459,37 +316,6 @@ impl Run {
             Some(backend) if backend.is_copy => Err(copy_is_only_planned(&self.context)),
             _ => Ok(()),
         }
-    }
-
-    /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own, and
-    /// finishes the moves of a command that was killed.
-    pub(crate) fn begin_changes(&self) -> Result<(), Error> {
-        // The records would be written to memory, and their objects be lost with this process.
-        if self.is_temporary {
-            return Err(Error::failed("the state has not been taken over"));
-        }
-        let Some((folder, backend)) = self.folder() else {
-            return Ok(());
-        };
-
-        // The plan stays valid while this waits for Terraform's lock, unless the file changes.
-        retry::within(
-            self.lock_timeout,
-            &self.cancel,
-            AttemptScope::OneStep,
-            |time_left| {
-                let begun = folder.begin_changes(backend, self.locker.state(), &self.cancel);
-                begun.inspect_err(|error| self.context.announce_wait(error, time_left))
-            },
-        )?;
-
-        if self.has_unfinished_moves {
-            self.context.wait(async {
-                let finished = self.locker.finish_moves_for_apply().await;
-                finished.map_err(|refusal| RunError::rejected("apply", &refusal, &self.spelling))
-            })?;
-        }
-        Ok(())
     }
 
     /// Says what an apply would make of Terraform's state file, unless that is as usual.
@@ -502,8 +328,10 @@ impl Run {
 
     /// Fails if a plan creates or destroys although Terraform's file was deleted or put back.
     pub(crate) fn check_against_tfstate(&self, plan: &Plan) -> Result<(), Error> {
-        self.folder()
-            .map_or(Ok(()), |(folder, _)| folder.check_against_local_file(plan))
+        match self.context.folder().zip(self.file_behind.as_ref()) {
+            Some((folder, behind)) => folder.check_against_local_file(behind, plan),
+            None => Ok(()),
+        }
     }
 
     /// Returns the local state file that has exactly the records of this run, if there is one.
@@ -532,12 +360,6 @@ impl Run {
             place: backend.place.digest(),
             digest: digest.to_owned(),
         }))
-    }
-
-    fn publishing(&self) -> Publishing {
-        self.folder().map_or(Publishing::Off, |(folder, backend)| {
-            folder.publishing(backend, self.locker.state())
-        })
     }
 
     /// Returns the root with its backend, if it is a Terraform folder that has one.

@@ -28,7 +28,6 @@ use crate::project::Project;
 use crate::retry::{self, AttemptScope};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
-use crate::state::{publish_after_apply, publish_during};
 use pravo_actors::{Applied as Outcome, ErrorKind, Options, TrunkOptions, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
@@ -111,11 +110,9 @@ fn apply_selection(
         )
     })?;
 
-    // A job that died after its last change may not have written Terraform's file. Running it again
-    // makes up for that.
     if saved.finished {
         let applied = request.already_applied(context, &name, &saved.plan);
-        return request.publish(&context.as_planned(saved), Ok(applied));
+        return request.catch_up(&context.as_planned(saved), applied);
     }
 
     let context = &context.as_planned(saved);
@@ -143,9 +140,10 @@ fn apply_selection(
     let selected = part.count();
     let mut applied = expected_of(saved, &part, &context.command_hints());
     options.later = Some(part.later);
-    let outcome = match run.apply_and_publish(options, part.plan, publish_during) {
+    let changes = run.begin_apply(&part.plan)?;
+    let outcome = match run.apply(&changes, options, part.plan) {
         Ok(outcome) => outcome,
-        Err(error) => return request.publish(context, Err(error)),
+        Err(error) => return changes.finish_apply(Err(error), request.publish_timeout),
     };
 
     let state = run.locker.state().clone();
@@ -160,7 +158,7 @@ fn apply_selection(
         done: outcome.done.keys().cloned().collect(),
         remaining,
     });
-    request.publish(context, applied.finish(outcome))
+    changes.finish_apply(applied.finish(outcome), request.publish_timeout)
 }
 
 /// The storage of a saved plan and its progress: a file or the state.
@@ -232,8 +230,12 @@ impl Request {
         }
     }
 
-    fn publish(&self, context: &Context, result: Result<Applied, Error>) -> Result<Applied, Error> {
-        publish_after_apply(context.folder(), result, self.publish_timeout)
+    /// Writes Terraform's file if the job that has applied the plan did not get that far.
+    fn catch_up(&self, context: &Context, applied: Applied) -> Result<Applied, Error> {
+        match context.catch_up(self.publish_timeout) {
+            Ok(()) => Ok(applied),
+            Err(error) => Err(applied.incomplete(error)),
+        }
     }
 
     /// Returns the result for a plan that was applied before. The work that it left is still left,

@@ -15,12 +15,11 @@ mod resources;
 mod show;
 mod verify;
 
-pub use crate::kind::folder::take_over::Prefer;
+pub use crate::kind::folder::link::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
 pub use exchange::{TfstateExport, TfstateImport};
-pub(crate) use exchange::{publish_after, publish_after_apply, publish_during};
 pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
 pub use lock::{Lock, ReleasedLock, TfstateLock};

@@ -1,5 +1,6 @@
 //! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
+mod confirmed;
 mod contents;
 mod dependencies;
 pub(crate) mod encrypted;
@@ -9,6 +10,7 @@ mod repeats;
 mod same;
 mod status;
 
+pub(crate) use confirmed::ConfirmedRecords;
 pub(crate) use contents::TfstateContents;
 pub(crate) use export::{Export, TfstateExtras, export};
 pub(crate) use places::{Declared, LeftOut, places};

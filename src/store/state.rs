@@ -38,6 +38,7 @@ use meta::{find_meta, make_meta};
 use pravo_model::{ClockAndRng, Meta};
 use std::ops::Deref;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 /// The key of the state's metadata.
 pub const META: &str = "meta.json";
@@ -65,6 +66,8 @@ pub struct State {
     writable: bool,
     /// Set once this command has raised the format for records with groups.
     allows_groups: Arc<tokio::sync::OnceCell<()>>,
+    /// The number of records that this command has written or removed.
+    written_records: Arc<AtomicU64>,
 }
 
 impl State {
@@ -80,6 +83,7 @@ impl State {
             meta: meta.map(Arc::new),
             writable: false,
             allows_groups: Arc::default(),
+            written_records: Arc::default(),
         })
     }
 

@@ -1,8 +1,7 @@
 //! Holds Terraform's lock for a root that publishes, from before its first change until the file is
 //! written. Decision 18 says how jobs share the lock, and what a kill leaves.
 //!
-//! `kind/folder/changes.rs` takes a share, and `state/exchange/publish.rs` ends it. The context
-//! keeps it in between.
+//! `kind/folder/link.rs` takes a share, keeps it and ends it.
 
 use super::lock::BackendLock;
 use crate::cancel::CancelToken;
@@ -14,7 +13,7 @@ use pravo_model::holder::random_id;
 use pravo_model::terraform::LockInfo;
 use pravo_model::text::one_line;
 use pravo_model::{Diagnostic, Event};
-use pravo_spec::terraform::{Backend, Tfstate};
+use pravo_spec::terraform::Tfstate;
 use pravo_store::{Admission, JoinOutcome, ListEntry, Locker, State, StoppedJobs};
 use std::time::{Duration, Instant};
 
@@ -25,13 +24,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// The share of one job in Terraform's lock.
 pub(crate) struct TfstateLockShare {
-    /// The backend as it was when the lock was taken. The folder may be edited during an apply.
-    pub(crate) backend: Backend,
     place: Tfstate,
     locks: Vec<BackendLock>,
     /// True if the last renewal found another holder.
     is_lost: bool,
-    pub(crate) locker: Locker,
+    locker: Locker,
     entry: ListEntry,
     /// The jobs that had stopped at the last renewal.
     pub(crate) stopped: StoppedJobs,
@@ -51,13 +48,11 @@ impl TfstateLockShare {
     /// Takes the lock, or joins the jobs that have it.
     pub(crate) fn begin(
         storage: &Storage,
-        backend: &Backend,
         place: &Tfstate,
         state: State,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let mut share = Self {
-            backend: backend.clone(),
             place: place.clone(),
             is_lost: false,
             locks: BackendLock::all_of(place),

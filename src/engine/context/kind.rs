@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::RemoteStateError;
-use crate::tfstate::{EarlyComparison, FileBehind};
+use crate::tfstate::EarlyComparison;
 use pravo_model::meta::Dialect;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
@@ -125,12 +125,6 @@ pub(crate) struct FolderFacts {
     pub(crate) server: OnceLock<Option<CloudWorkspaces>>,
     /// True once a server that the team may have left has failed to answer.
     pub(crate) is_old_server_down: AtomicBool,
-    /// True once the operation has begun to change the state.
-    pub(crate) has_begun_changes: AtomicBool,
-    /// True once the operation has given up publishing by default, because it may not.
-    pub(crate) is_file_denied: AtomicBool,
-    /// The local state file, if it was missing or old when the state was last opened.
-    pub(crate) file_behind: Mutex<Option<FileBehind>>,
     /// The workspaces that `init` has migrated to another backend.
     pub(crate) moved_workspaces: OnceLock<Vec<String>>,
     /// True if OpenTofu would encrypt the state.

@@ -3,7 +3,7 @@
 mod describe;
 mod init;
 
-use super::folder::take_over::sync_of;
+use super::folder::link::take_over::sync_of;
 use super::folder::{installation::FolderInstallation, remote_state};
 use super::{OpenedState, RootKind, StateAccess, Variables};
 use crate::context::Context;

@@ -2,29 +2,20 @@
 //! state.
 
 pub(crate) mod backup;
-mod changes;
 mod cloud;
-pub(crate) mod compare;
 mod describe;
 mod dialect;
-pub(crate) mod digest;
 mod encryption;
 pub(crate) mod init;
 mod init_record;
 pub(crate) mod installation;
-mod last_seen;
+pub(crate) mod link;
 mod lock;
 mod plugins;
-mod pointer;
-mod publishing;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
-mod server;
-mod shelter;
-pub(crate) mod stored_file;
 mod survey;
 mod switch;
-pub(crate) mod take_over;
 pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
@@ -32,7 +23,6 @@ pub(crate) use dialect::dialect_for_export;
 pub use lock::ProviderLockOptions;
 
 use super::{RootKind, Variables};
-use crate::backend::lock_share::TfstateLockShare;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
@@ -50,7 +40,7 @@ use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Sett
 use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs, Installation};
 use std::ops::{Deref, RangeInclusive};
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.17, whose language pravo evaluates.
 const LANGUAGES: RangeInclusive<u32> = 11..=17;
@@ -208,13 +198,6 @@ impl<'a> Folder<'a> {
     /// Takes a root for a folder. The caller knows that it is one.
     pub(super) fn of(context: &'a Context) -> Self {
         Self { context }
-    }
-
-    /// Returns the operation's share in Terraform's lock, if it has one.
-    pub(crate) fn lock_share(&self) -> MutexGuard<'_, Option<TfstateLockShare>> {
-        self.lock_share
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads the text of the root, without its modules.

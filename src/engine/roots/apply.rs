@@ -222,7 +222,7 @@ impl Applier<'_> {
         let Previews { roots, options, .. } = self.previews;
         let timeout = roots.plan_options(index, options).lock_timeout;
         let context = Context::begin(&roots.members[index].project);
-        if let Some(Err(error)) = context.folder().map(|folder| folder.publish(timeout)) {
+        if let Err(error) = context.catch_up(timeout) {
             return self.stop(index, error);
         }
 

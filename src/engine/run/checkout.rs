@@ -6,7 +6,7 @@ use pravo_model::record::new_user_text;
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::take_over::sync_of;
+use crate::kind::folder::link::take_over::sync_of;
 use crate::providers::{installer, sources};
 use pravo_actors::{PluginInfo, RunError};
 use pravo_plan::Plan;

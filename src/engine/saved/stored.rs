@@ -103,7 +103,7 @@ fn already_applied(
 ) -> Result<Applied, Error> {
     let saved = store.read(context, summary, &PlanProgress::default())?;
     let applied = request.already_applied(context, &summary.id, &saved.plan);
-    request.publish(context, Ok(applied))
+    request.catch_up(context, applied)
 }
 
 /// Records the outputs and policies that no part has recorded, and adds them to the last part.

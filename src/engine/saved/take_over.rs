@@ -8,7 +8,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::StateAccess;
-use crate::kind::folder::take_over::sync_of;
+use crate::kind::folder::link::take_over::sync_of;
 use crate::run;
 use pravo_actors::RunError;
 use pravo_model::meta::TfstateSync;

@@ -1,16 +1,15 @@
 //! Copies the state to a directory and back.
 
 use super::StateEditor;
-use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
-use crate::kind::folder::take_over::sync_of;
-use crate::state::publish_after;
+use crate::kind::folder::link::Extent;
+use crate::kind::folder::link::take_over::sync_of;
 use crate::storage::Storage;
-use pravo_model::meta::Publishing;
 use pravo_model::{LeaseStatus, StateLocation};
-use pravo_store::{CopyReport, Overwrite, State};
+use pravo_store::{CopyReport, Locker, Overwrite, State};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// The names in the directory of a state.
 const NAMES: [&str; 9] = [
@@ -90,7 +89,7 @@ impl StateEditor {
                 return Err(state.unfit(problem).into());
             }
 
-            push_into(context, &source, state, overwrite)
+            push_into(context, &source, state, overwrite)?
         } else {
             if !source.is_sealed() {
                 context.storage.refuse_clear(objects.location())?;
@@ -104,12 +103,10 @@ impl StateEditor {
                     context.command("protect rekey")
                 ));
             }
-            Ok(copied)
+            context.catch_up(Duration::ZERO)?;
+            copied
         };
-        publish_after(
-            context.folder(),
-            copied.and_then(|it| report(context, &source, &target, it)),
-        )
+        report(context, &source, &target, copied)
     }
 }
 
@@ -120,25 +117,21 @@ fn push_into(
     state: State,
     overwrite: Overwrite,
 ) -> Result<CopyReport, Error> {
-    let settings = context.settings()?;
-    let before = context.storage.open(&settings.state)?;
-    if let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref())
-        && folder.publishing(backend, &before) == Publishing::UnderLock
-    {
-        folder.keep_terraform_out(backend, &state, &CancelToken::default())?;
-    }
-
-    let locker = context.storage.writer(state)?;
-    let copied = context.wait(locker.push(source, overwrite))?;
-    let Some(theirs) = sync_of(source) else {
-        return Ok(copied);
+    let before = sync_of(&state).cloned();
+    let changes = context.begin_edit(state, Extent::Copy)?;
+    let push = |locker: &Locker| {
+        let copied = context.wait(locker.push(source, overwrite))?;
+        if let Some(theirs) = sync_of(source) {
+            context.wait(locker.state().change_sync(|own| {
+                own.take_copy(theirs, before.as_ref());
+                true
+            }))?;
+        }
+        Ok(copied)
     };
 
-    context.wait(locker.state().change_sync(|own| {
-        own.take_copy(theirs, sync_of(&before));
-        true
-    }))?;
-    Ok(copied)
+    let copied = push(changes.locker());
+    changes.finish(copied)
 }
 
 fn overwrite(force: bool) -> Overwrite {

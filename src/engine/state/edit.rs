@@ -1,9 +1,9 @@
 //! Edits records by hand. Each edit first checks the caller's role.
 
-use super::exchange::records_for_file;
 use super::{RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard, StateEdit};
 use crate::error::Error;
+use crate::kind::folder::link::records_for_file;
 use crate::project::Project;
 use pravo_actors::plugins::Source;
 use pravo_model::record::MoveBatch;

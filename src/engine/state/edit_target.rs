@@ -1,21 +1,24 @@
 //! Runs an edit by hand on the state that it is meant for: the stored one, or a state file.
 
 use super::StateFile;
-use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::StateAccess;
 use crate::kind::folder::backup::Backup;
-use crate::state::publish_after;
+use crate::kind::folder::link::{Changes, Extent};
 use crate::storage::Storage;
 use pravo_model::Record;
 use pravo_store::{Locker, State, Versioned, moves};
+use std::cell::OnceCell;
+use std::time::Duration;
 
 /// The state that an edit works on.
 pub(super) struct EditTarget<'a> {
     pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
+    /// This is set by the first write to a stored state.
+    changes: OnceCell<Changes>,
 }
 
 enum Home {
@@ -40,21 +43,29 @@ impl Context {
         let result = edit(&edited);
 
         match edited.home {
-            Home::Stored => publish_after(self.folder(), result),
+            Home::Stored => edited.finish(result),
             Home::File(file) => result.and_then(|it| file.write(self).map(|()| it)),
             Home::Trial => {
                 result?;
                 let opened = self.open_root(&self.settings()?, StateAccess::Write, None)?;
-                publish_after(
-                    self.folder(),
-                    edit(&EditTarget {
-                        context: self,
-                        state: opened.state,
-                        home: Home::Stored,
-                    }),
-                )
+                self.edit_stored(opened.state, edit)
             }
         }
+    }
+
+    fn edit_stored<T>(
+        &self,
+        state: State,
+        edit: impl FnOnce(&EditTarget<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let edited = EditTarget {
+            context: self,
+            state,
+            home: Home::Stored,
+            changes: OnceCell::new(),
+        };
+        let result = edit(&edited);
+        edited.finish(result)
     }
 
     /// Checks the caller, and opens the state as an edit would find it.
@@ -64,6 +75,7 @@ impl Context {
             context: self,
             state,
             home,
+            changes: OnceCell::new(),
         };
         if let Some(file) = StateFile::open(self)? {
             return Ok(edited(file.state.clone(), Home::File(file.into())));
@@ -77,9 +89,26 @@ impl Context {
             }
         }
 
-        let stored = edited(self.storage.open(&settings.state)?, Home::Stored);
-        stored.finish_moves()?;
-        Ok(stored)
+        let state = self.storage.open(&settings.state)?;
+        self.finish_moves(&state)?;
+        Ok(edited(state, Home::Stored))
+    }
+
+    /// Finishes the moves of a command that was killed.
+    fn finish_moves(&self, state: &State) -> Result<(), Error> {
+        // An edit may be meant to fix a state that can't be read as a whole.
+        let records = self.wait(state.records()).unwrap_or_default();
+        let Some((record, _)) = moves::unfinished(&records).next() else {
+            return Ok(());
+        };
+
+        self.warn(&format!(
+            "a command was interrupted while it moved {}; cleaning up after it",
+            record.addr
+        ));
+        self.edit_stored(state.clone(), |edited| {
+            self.wait(edited.locker()?.finish_moves(&records))
+        })
     }
 }
 
@@ -108,13 +137,12 @@ impl EditTarget<'_> {
             return Ok(context.locker(self.state.clone()));
         }
 
-        let locker = context
-            .storage
-            .writer(Storage::existing(self.state.clone())?)?;
-        if let Some((folder, backend)) = context.folder().zip(context.settings()?.backend) {
-            folder.begin_changes(&backend, locker.state(), &CancelToken::default())?;
+        if let Some(changes) = self.changes.get() {
+            return Ok(changes.locker().clone());
         }
-        Ok(locker)
+        let state = Storage::existing(self.state.clone())?;
+        let changes = context.begin_edit(state, Extent::Records)?;
+        Ok(self.changes.get_or_init(|| changes).locker().clone())
     }
 
     /// Returns true if the state is not a copy in memory.
@@ -127,20 +155,12 @@ impl EditTarget<'_> {
         matches!(self.home, Home::Trial)
     }
 
-    /// Finishes the moves of a command that was killed.
-    fn finish_moves(&self) -> Result<(), Error> {
-        // An edit may be meant to fix a state that can't be read as a whole.
-        let records = self.context.wait(self.state.records()).unwrap_or_default();
-        if let Some((record, _)) = moves::unfinished(&records).next() {
-            self.context.warn(&format!(
-                "a command was interrupted while it moved {}; cleaning up after it",
-                record.addr
-            ));
-            let finished = self
-                .locker()
-                .and_then(|it| self.context.wait(it.finish_moves(&records)));
-            publish_after(self.context.folder(), finished)?;
+    /// Ends the edit of a stored state. One that had nothing to write still brings Terraform's file
+    /// up to date.
+    fn finish<T>(self, result: Result<T, Error>) -> Result<T, Error> {
+        match self.changes.into_inner() {
+            Some(changes) => changes.finish(result),
+            None => result.and_then(|it| self.context.catch_up(Duration::ZERO).map(|()| it)),
         }
-        Ok(())
     }
 }

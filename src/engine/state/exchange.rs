@@ -1,17 +1,13 @@
 //! Imports and exports the state files of OpenTofu and Terraform.
 
-mod confirmed;
 mod export;
 mod loops;
-mod publish;
 mod transfer;
 
 pub use export::TfstateExport;
 
-pub(crate) use publish::{publish_after, publish_after_apply, publish_during};
-
 use super::{Prefer, StateEditor};
-pub(super) use export::{lacks_type, records_for_file};
+pub(super) use export::lacks_type;
 
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
@@ -68,11 +64,7 @@ impl StateEditor {
         let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref()) else {
             return Err(Error::failed("-prefer is for a Terraform folder"));
         };
-        let count = folder.take_over_by_hand(&settings, backend, path, prefer, dry_run)?;
-        if dry_run {
-            return Ok(count);
-        }
-        publish_after(context.folder(), Ok(count))
+        folder.take_over_by_hand(&settings, backend, path, prefer, dry_run)
     }
 
     /// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.

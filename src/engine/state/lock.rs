@@ -1,10 +1,8 @@
 //! Lists the locks, and releases them by hand.
 
 use super::{Caller, Listing, State, StateEditor};
-use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
-use crate::state::publish_after;
 use pravo_model::{
     Action, Address, LeaseStatus, LockKind, ProcessStatus, Status, Time, TouchedNode, Transaction,
     TransactionId, TransactionKind,
@@ -139,7 +137,7 @@ impl StateEditor {
         let context = &Context::begin(&self.project);
         context.admit(StateEdit::Unlock)?;
         let locker = context.writing_locker()?;
-        let Some((folder, mut backend)) = context.folder().zip(context.settings()?.backend) else {
+        let Some(backend) = context.settings()?.backend.filter(|_| context.is_folder()) else {
             return Err(Error::failed("only a Terraform folder has such a lock"));
         };
         if let Some(lock) = context.storage.running_apply(&locker)? {
@@ -152,12 +150,9 @@ impl StateEditor {
         }
 
         context.wait(locker.give_up_all_entries())?;
-        backend.is_published = true;
-        publish_after(
-            context.folder(),
-            folder.keep_terraform_out(&backend, locker.state(), &CancelToken::default()),
-        )
+        context.take_over_lock(&backend, locker.state())
     }
+
     /// Releases one lock, or without an address every stale one, and logs that.
     ///
     /// # Errors

@@ -5,7 +5,7 @@ use super::states::CleanupManifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
 use pravo_actors::RunPurpose;
-use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
+use pravo_actors::{Options, RunGoal, Session};
 use pravo_model::mock::is_mock;
 use pravo_model::{Address, Diagnostic, Mode, ProcessStatus};
 use pravo_spec::CachedConfig;
@@ -173,7 +173,7 @@ impl Runner<'_> {
             options,
         )?;
 
-        let applied = run.apply(ApplyOptions::default(), run.call(Session::plan)?)?;
+        let applied = run.apply_at_once(run.call(Session::plan)?)?;
         applied
             .error
             .map_or(Ok(applied.destroyed), |error| Err(error.into()))

@@ -10,7 +10,7 @@ use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
 use pravo_actors::EarlierWork;
 use pravo_actors::RunPurpose;
-use pravo_actors::{ApplyOptions, Options, RunGoal, Session, Waiting};
+use pravo_actors::{Options, RunGoal, Session, Waiting};
 use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_model::{Diagnostic, Mode};
 use pravo_plan::decide::same;
@@ -193,7 +193,7 @@ impl Attempt<'_> {
         let is_partial = !step.options.targets.is_empty();
         let has_open_parts = !plan.postponed.open.is_empty() && (plan.has_changes() || !is_partial);
         let changes = plan.changes.clone();
-        let applied = run.apply(ApplyOptions::default(), plan)?;
+        let applied = run.apply_at_once(plan)?;
         Arc::make_mut(&mut self.earlier).add(&changes, &applied);
         match applied.error {
             Some(error) => Err(error.into()),
@@ -233,11 +233,7 @@ pub(super) fn start(
     options: Options,
 ) -> Result<Run, Error> {
     let context = &prepared.context;
-    let opened = OpenedState {
-        state: context.wait(State::open_read(objects))?,
-        seal: None,
-        is_temporary: false,
-    };
+    let opened = OpenedState::stored(context.wait(State::open_read(objects))?, None);
     Run::with(
         context,
         root,

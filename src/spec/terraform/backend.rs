@@ -37,8 +37,6 @@ pub struct Backend {
     pub is_bypassed: bool,
     /// True if that file is a pulled copy of a state that is neither on a disk nor in a bucket.
     pub is_copy: bool,
-    /// True if pravo keeps the state file up to date.
-    pub is_published: bool,
 }
 
 /// The settings that complete a `backend` block.
@@ -90,7 +88,6 @@ impl Backend {
                 is_state_named: false,
                 is_bypassed,
                 is_copy: is_bypassed && Cloud::of_backend(&kind).is_none(),
-                is_published: false,
             });
         }
 
@@ -104,7 +101,6 @@ impl Backend {
             is_state_named: false,
             is_bypassed: false,
             is_copy: false,
-            is_published: false,
         })
     }
 }

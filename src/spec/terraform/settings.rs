@@ -79,7 +79,6 @@ pub(super) fn declare(
     }
 
     let mut backend = Backend::of(root, own)?;
-    backend.is_published = declared.settings.publish_tfstate == Some(true);
     if declared.settings.is_state_named {
         backend.is_bypassed = own.state_file.is_some();
         backend.is_state_named = !backend.is_bypassed;

@@ -5,6 +5,7 @@ use crate::{Error, IndexedRecords, ListedObject, Object, Version, WriteOutcome};
 use pravo_model::{Address, Record, name};
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tokio::task::JoinSet;
 
 /// All records of a state, by address. A record is large, so it is shared and not moved around.
@@ -224,7 +225,10 @@ impl State {
         }
 
         match self.put(&key, record.to_text(), expected).await? {
-            WriteOutcome::Done(version) => Ok(version),
+            WriteOutcome::Done(version) => {
+                self.written_records.fetch_add(1, Ordering::Relaxed);
+                Ok(version)
+            }
             WriteOutcome::Refused => {
                 // If the existing record has another address, this reports the collision.
                 self.record(&record.addr).await?;
@@ -241,9 +245,16 @@ impl State {
     pub async fn delete_record(&self, addr: &Address, expected: &Version) -> Result<(), Error> {
         let key = record_key(addr);
         if self.delete(&key, expected).await? {
+            self.written_records.fetch_add(1, Ordering::Relaxed);
             return Ok(());
         }
         Err(self.conflict(&key))
+    }
+
+    /// Returns the number of records that were written or removed through this state and its
+    /// clones.
+    pub fn written_records(&self) -> u64 {
+        self.written_records.load(Ordering::Relaxed)
     }
 
     /// Builds the error for an object that another command wrote in the meantime.

@@ -1,7 +1,7 @@
 //! Finds the workspace that a `cloud` block names, which is the value of `terraform.workspace`.
 
 use super::Folder;
-use super::take_over::sync_of;
+use super::link::take_over::sync_of;
 use crate::context::CloudWorkspaces;
 use crate::error::Error;
 use pravo_spec::terraform::{Place, written_settings};

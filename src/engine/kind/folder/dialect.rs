@@ -6,8 +6,8 @@
 //! The state can be found only by reading the folder. So what merely finds or shows the state
 //! reads it in the dialect that this machine knows.
 
-use super::compare::{EarlyComparison, TfstateStatus, compare};
 use super::init_record::InitRecord;
+use super::link::compare::{EarlyComparison, TfstateStatus, compare};
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;

@@ -51,7 +51,7 @@ pub(crate) fn publish_moved(project: &Project, of_init: &Context) {
         .flatten()
     {
         let context = &super::workspace::begin_in(project, workspace);
-        if let Err(error) = Folder::of(context).publish(Duration::ZERO) {
+        if let Err(error) = context.catch_up(Duration::ZERO) {
             let summary = format!("the new place has no state file of the workspace {workspace}");
             context.warn_of_errors(&summary, error.diagnostics());
         }

@@ -12,8 +12,8 @@
 mod choice;
 
 use super::Folder;
-use super::stored_file::read_tfstate;
-use super::take_over::sync_of;
+use super::link::stored_file::read_tfstate;
+use super::link::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;

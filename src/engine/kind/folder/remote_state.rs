@@ -3,7 +3,7 @@
 //! They come from pravo's state if pravo has applied there, and else from the state file. That
 //! state lies beside the file, or a pointer leads to it.
 
-use super::pointer::StatePointer;
+use super::link::pointer::StatePointer;
 use crate::backend::{local_file, server};
 use crate::context::{Context, UpstreamState, name_of};
 use crate::storage::RemoteStateError;

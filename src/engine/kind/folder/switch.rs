@@ -4,25 +4,23 @@
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
-use super::compare::read_if_changed;
 use super::init_record::{BackendFile, FormerPlace, InitRecord};
-use super::stored_file::{StoredFile, read_tfstate};
-use super::take_over::{last_version, sync_of};
+use super::link::compare::read_if_changed;
+use super::link::stored_file::read_tfstate;
+use super::link::take_over::sync_of;
+use super::link::{Migration, Source};
 use super::workspace::in_backend;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
-use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::meta::TfstateSync;
-use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Data, StateLocation, json};
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, Options, Place, SavedBackend, saved_backend};
-use pravo_store::{Overwrite, State};
+use pravo_spec::terraform::{Options, Place, SavedBackend, saved_backend};
 use pravo_terraform::{Assignment, Configuration};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One run of `init` in a folder.
 struct Switch<'a> {
@@ -32,20 +30,6 @@ struct Switch<'a> {
     before: InitRecord,
     /// The files as they will be.
     after: InitRecord,
-}
-
-/// The way of one workspace's records to a new place.
-struct Migration {
-    old: Place,
-    source: Source,
-    backend: Backend,
-    target: StateLocation,
-}
-
-enum Source {
-    State(StateLocation),
-    /// pravo has no state yet, so it takes over the file at the old place.
-    File(Box<TfstateContents>),
 }
 
 /// Records the settings and the place of the backend. Returns the workspaces that have moved to
@@ -160,40 +144,11 @@ impl Switch<'_> {
             return;
         }
 
-        let bound = self.bind(&settings.state, None, place, |_| {});
+        let bound = Folder::of(self.context).bind(&settings.state, None, place, |_| {});
         if let Err(error) = bound {
             let summary = format!("{} may still be the state of {place}", settings.state);
             self.context.warn_of_errors(&summary, error.diagnostics());
         }
-    }
-
-    /// Gives a state the digest of the place `to`, if it has none or that of `from`, and lets
-    /// `change` note what else follows from that.
-    fn bind(
-        &self,
-        location: &StateLocation,
-        from: Option<&Place>,
-        to: &Place,
-        change: impl Fn(&mut TfstateSync),
-    ) -> Result<(), Error> {
-        let state = self.context.storage.open(location)?;
-        let is_due = sync_of(&state).is_some_and(|sync| {
-            sync.workspace() == to.workspace
-                && sync
-                    .place()
-                    .is_none_or(|it| from.is_some_and(|from| from.digest() == it))
-        });
-        if !is_due {
-            return Ok(());
-        }
-
-        let locker = self.context.storage.writer(state)?;
-        self.context.wait(locker.state().change_sync(|sync| {
-            sync.follow_settings(to.digest(), None);
-            change(sync);
-            true
-        }))?;
-        Ok(())
     }
 
     /// Takes the states of all workspaces along. Each step can be repeated after a failure.
@@ -223,7 +178,7 @@ impl Switch<'_> {
             if !migration.old.has_same_backend(&migration.backend.place) {
                 moved.push(migration.old.workspace.clone());
             }
-            self.carry_out(migration)?;
+            Folder::of(self.context).migrate(migration)?;
         }
         self.after.own.state = None;
         Ok(moved)
@@ -282,79 +237,6 @@ impl Switch<'_> {
             backend,
             target,
         }))
-    }
-
-    fn carry_out(&self, migration: Migration) -> Result<(), Error> {
-        let context = self.context;
-        let folder = Folder::of(context);
-        let Migration {
-            old,
-            source,
-            backend,
-            target,
-        } = migration;
-        folder.require_named_state(&backend)?;
-
-        match source {
-            Source::State(location) if location.full_name() == target.full_name() => {}
-            Source::State(location) => {
-                context
-                    .storage
-                    .refuse_during_apply(&context.storage.open(&location)?, "apply")?;
-                let objects = context.storage.objects(&target)?;
-                let stored = context.storage.open_as_stored(&location)?;
-                context.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;
-                context.warn(&format!(
-                    "{location} was copied to {target}; delete it once nobody uses it any more"
-                ));
-            }
-            Source::File(mut file) => {
-                let state = context.storage.open(&target)?;
-                if sync_of(&state).is_some_and(TfstateSync::has_changes)
-                    || folder.is_of_cue(&state)?
-                {
-                    return Err(Error::failed(format!(
-                        "{target} is in use, so {old} is not taken there; choose an empty place"
-                    )));
-                }
-
-                folder.require_seal(&backend, &state, file.is_encrypted)?;
-                file.add_edges(&HashMap::new());
-                file.is_from_elsewhere = true;
-                let locker = folder.claim(&backend, state)?;
-                context.wait(locker.import_tfstate(file.contents(), |_| true))?;
-                context.warn(&format!(
-                    "pravo has taken over {old} into {target}; the old file stays as it is"
-                ));
-            }
-        }
-
-        folder.shelter_state(&backend);
-        let stored = context.storage.open_as_stored(&target)?;
-        let has_changes = sync_of(&stored).is_some_and(TfstateSync::has_changes);
-        folder.point_to(&backend, &target, has_changes)?;
-
-        let left_over = self.left_over_file(&backend, &stored)?;
-        let default = folder.initial_publishing(&backend, &stored);
-        self.bind(&target, Some(&old), &backend.place, |sync| {
-            if !old.has_same_backend(&backend.place) {
-                sync.migrate(default, left_over.as_ref());
-            }
-        })
-    }
-
-    /// Returns the version of a local file at the new place, if it has the lineage of the state.
-    fn left_over_file(
-        &self,
-        backend: &Backend,
-        state: &State,
-    ) -> Result<Option<TfstateVersion>, Error> {
-        let Some(place) = backend.place.tfstate.as_ref().filter(|it| it.is_local()) else {
-            return Ok(None);
-        };
-        let text = StoredFile::read(self.context, place)?.text();
-        let version = text.as_deref().map(version_of);
-        Ok(version.filter(|it| it.lineage == last_version(state).lineage))
     }
 
     fn finish(mut self, place: Place) -> Result<(), Error> {

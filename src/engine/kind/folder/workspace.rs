@@ -2,9 +2,9 @@
 //! shared with Terraform.
 
 use super::Folder;
-use super::compare::read_if_changed;
-use super::stored_file::{StoredFile, read_tfstate};
-use super::take_over::sync_of;
+use super::link::compare::read_if_changed;
+use super::link::stored_file::{StoredFile, read_tfstate};
+use super::link::take_over::sync_of;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;

@@ -4,21 +4,20 @@
 //! taken over or published, plus the number of transactions that have ended since. So a push
 //! notices whatever was written in between.
 
-use super::confirmed::ConfirmedRecords;
-use super::export::ExportContents;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Variables;
-use crate::kind::folder::take_over::{edges, last_version, sync_of};
+use crate::kind::folder::link::take_over::{edges, sync_of};
+use crate::kind::folder::link::{ExportContents, pulled_version};
 use crate::state::edit_target::EditTarget;
 use crate::state::{State, StateEditor};
-use crate::tfstate::TfstateContents;
+use crate::tfstate::{ConfirmedRecords, TfstateContents};
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{OutputEdits, Record, TransactionId};
 use pravo_plan::decide::same;
 use serde_json::Value;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 impl State {
     /// Returns the text that `terraform state pull` prints, or `None` if there is no state.
@@ -158,35 +157,6 @@ fn push(
 fn parse(text: &str) -> Result<TfstateContents, Error> {
     TfstateContents::parse(text)
         .map_err(|problem| Error::failed(format!("the state file {problem}")))
-}
-
-/// Returns the lineage and the serial that a pull has now.
-pub(super) fn pulled_version(
-    context: &Context,
-    state: &pravo_store::State,
-) -> Result<TfstateVersion, Error> {
-    let mut version = last_version(state);
-
-    if !sync_of(state).is_none_or(TfstateSync::is_ahead) {
-        return Ok(version);
-    }
-
-    let start = sync_of(state)
-        .and_then(TfstateSync::newer_after)
-        .map_or("", TransactionId::as_str);
-    let (begun, locks) = context
-        .wait(async { tokio::try_join!(state.transaction_ids_after(start), state.list_locks()) })?;
-    let locks = locks.found;
-    let running = HashSet::<_>::from_iter(
-        locks
-            .iter()
-            .filter_map(|it| it.txn.as_ref())
-            .map(TransactionId::as_str),
-    );
-
-    let ended = begun.iter().filter(|id| !running.contains(id.as_str()));
-    version.serial = version.serial.saturating_add(ended.count() as u64);
-    Ok(version)
 }
 
 fn refuse_unless_newer(file: &TfstateVersion, state: &TfstateVersion) -> Result<(), Error> {

@@ -1,11 +1,11 @@
 //! Checks what a workspace on a server holds besides the state file.
 
-use super::Folder;
 use crate::backend::server::{failure, is_of_copy, on_server, workspace};
 use crate::error::Error;
+use crate::kind::folder::Folder;
 use pravo_install::states::Workspace;
 use pravo_model::Diagnostic;
-use pravo_model::meta::TfstateSync;
+use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Tfstate};
 
@@ -59,7 +59,9 @@ impl Folder<'_> {
         backend: &Backend,
         sync: &TfstateSync,
     ) -> Result<(), Error> {
-        let Some((place, workspace)) = self.checked_workspace(backend, sync)? else {
+        let Some((place, workspace)) =
+            self.checked_workspace(backend, self.asks_to_publish(), sync)?
+        else {
             return Ok(());
         };
         let root = self.read_root()?;
@@ -101,9 +103,10 @@ impl Folder<'_> {
     pub(super) fn refuse_runs_on_server(
         &self,
         backend: &Backend,
+        publishing: Publishing,
         sync: &TfstateSync,
     ) -> Result<(), Error> {
-        match self.checked_workspace(backend, sync)? {
+        match self.checked_workspace(backend, publishing == Publishing::UnderLock, sync)? {
             Some((place, workspace)) if workspace.status().execution_mode != LOCAL => {
                 Err(Error::failed(format!(
                     "{place} has the execution mode {:?}, so the server would go on applying; set \
@@ -119,10 +122,11 @@ impl Folder<'_> {
     fn checked_workspace<'b>(
         &self,
         backend: &'b Backend,
+        publishes: bool,
         sync: &TfstateSync,
     ) -> Result<Option<(&'b Tfstate, Workspace)>, Error> {
-        let Some((place, server)) = on_server(backend)
-            .filter(|(place, _)| backend.is_published || !is_of_copy(place, sync))
+        let Some((place, server)) =
+            on_server(backend).filter(|(place, _)| publishes || !is_of_copy(place, sync))
         else {
             return Ok(None);
         };

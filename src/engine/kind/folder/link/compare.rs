@@ -1,12 +1,12 @@
 //! Compares Terraform's state file with pravo's state. The file is either the last version that
 //! pravo has seen, a new one, or missing.
 
-use super::Folder;
 use super::stored_file::read_tfstate;
 use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
-pub(super) use crate::tfstate::{EarlyComparison, TfstateStatus};
+use crate::kind::folder::Folder;
+pub(crate) use crate::tfstate::{EarlyComparison, TfstateStatus};
 use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Publishing, TfstateSync};
@@ -23,7 +23,7 @@ use std::sync::atomic::Ordering;
 const MAX_NAMED: usize = 20;
 
 impl EarlyComparison {
-    pub(super) fn keep(self, context: &Context) {
+    pub(crate) fn keep(self, context: &Context) {
         if let Ok(mut kept) = context.folder_facts.comparison.lock() {
             *kept = Some(self);
         }
@@ -63,7 +63,7 @@ pub(crate) fn read_text(
 }
 
 /// Returns the state file, unless it is absent or the sync record knows its version.
-pub(super) fn read_if_changed(
+pub(crate) fn read_if_changed(
     context: &Context,
     place: &Tfstate,
     sync: &TfstateSync,
@@ -75,7 +75,7 @@ pub(super) fn read_if_changed(
 }
 
 /// Reads the state file, and parses it unless the sync record knows its version.
-pub(super) fn compare(
+pub(crate) fn compare(
     context: &Context,
     place: &Tfstate,
     sync: &TfstateSync,

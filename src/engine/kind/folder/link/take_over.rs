@@ -20,21 +20,21 @@
 //! - A file that can't be read is an error, and never an empty state.
 //! - A state belongs to one workspace of one backend.
 
-use super::Folder;
-use super::backup::Backup;
 use super::compare::{
     EarlyComparison, TfstateStatus, compare, conflict, missing, needs_file, read_if_changed,
     read_named,
 };
 use super::digest::DigestItem;
-use super::init_record::InitRecord;
 use super::publishing::outcome_of;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
+use crate::kind::folder::Folder;
+use crate::kind::folder::backup::Backup;
+use crate::kind::folder::init_record::InitRecord;
 use crate::kind::{OpenedState, StateAccess, Variables};
 use crate::parallel;
-use crate::tfstate::TfstateContents;
+use crate::tfstate::{FileBehind, TfstateContents};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Dialect, Publishing, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
@@ -45,6 +45,7 @@ use pravo_store::{Locker, MemoryStore, State};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The side that wins when both pravo's state and the state file have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +54,14 @@ pub enum Prefer {
     Tfstate,
     /// The records stay, and this version of the file is ignored.
     Pravo,
+}
+
+/// What a command finds in the place of Terraform's file.
+enum Found {
+    /// Nothing to import. A local file may be older than the records.
+    Known(Option<FileBehind>),
+    /// A file whose import loses nothing.
+    New(Box<TfstateContents>),
 }
 
 impl Folder<'_> {
@@ -66,7 +75,7 @@ impl Folder<'_> {
         access: StateAccess,
         declared: Option<&Declarations>,
     ) -> Result<OpenedState, Error> {
-        if backend.is_published && access != StateAccess::Show {
+        if self.asks_to_publish() && access != StateAccess::Show {
             self.check_setting_to_publish(backend, &stored.state, access)?;
         }
         if access == StateAccess::Write
@@ -76,13 +85,12 @@ impl Folder<'_> {
         }
 
         // A file that looks new may just have been imported or published by another job.
-        *self.file_behind() = None;
         let due = self.due_import(backend, settings, &stored.state, access);
-        if !matches!(due, Ok(None)) && self.has_newer_sync(&stored.state)? {
+        if !matches!(due, Ok(Found::Known(_))) && self.has_newer_sync(&stored.state)? {
             return self.open_root(settings, access, declared);
         }
 
-        let mut file = match due {
+        let found = match due {
             Err(Error::Stale(reasons)) if access == StateAccess::Show => {
                 for mut reason in reasons {
                     reason.severity = Severity::Warning;
@@ -94,9 +102,14 @@ impl Folder<'_> {
             other => other?,
         };
 
+        let (mut file, file_behind) = match found {
+            Found::Known(behind) => (None, behind),
+            Found::New(file) => (Some(*file), None),
+        };
+
         // A run decides this when it has its plan.
-        if declared.is_none() {
-            self.warn_of_local_file();
+        if let Some(behind) = file_behind.as_ref().filter(|_| declared.is_none()) {
+            self.warn_of_local_file(behind);
         }
 
         let is_only_read = matches!(access, StateAccess::Show | StateAccess::Export);
@@ -107,7 +120,10 @@ impl Folder<'_> {
             )?;
         }
         if file.is_none() && (sync_of(&stored.state).is_some() || is_only_read) {
-            return Ok(stored);
+            return Ok(OpenedState {
+                file_behind,
+                ..stored
+            });
         }
 
         if let Some(file) = &mut file {
@@ -130,11 +146,7 @@ impl Folder<'_> {
             if access == StateAccess::Save {
                 self.wait(stored.state.copy_what_outlasts_an_import(&state))?;
             }
-            return Ok(OpenedState {
-                state,
-                seal: None,
-                is_temporary: true,
-            });
+            return Ok(OpenedState::temporary(state));
         }
 
         self.import_into(stored.state, file, backend, settings)?;
@@ -224,21 +236,17 @@ impl Folder<'_> {
             "this plan is of the copy {name}, and lacks any later change in the backend"
         ));
         file.add_edges(&edges(Some(declared)));
-        Ok(OpenedState {
-            state: self.in_memory(Some(&file))?,
-            seal: None,
-            is_temporary: true,
-        })
+        Ok(OpenedState::temporary(self.in_memory(Some(&file))?))
     }
 
-    /// Returns the state file if it has to be imported. A conflict is an [`Error::Stale`].
+    /// Finds out if the state file has to be imported. A conflict is an [`Error::Stale`].
     fn due_import(
         &self,
         backend: &Backend,
         settings: &Settings,
         state: &State,
         access: StateAccess,
-    ) -> Result<Option<TfstateContents>, Error> {
+    ) -> Result<Found, Error> {
         let sync = self.checked_sync(backend, state)?;
         if !sync.is_claimed() {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
@@ -258,10 +266,10 @@ impl Folder<'_> {
         state: &State,
         sync: &TfstateSync,
         access: StateAccess,
-    ) -> Result<Option<TfstateContents>, Error> {
+    ) -> Result<Found, Error> {
         let Some(place) = &backend.place.tfstate else {
             if sync.has_finished_import() {
-                return Ok(None);
+                return Ok(Found::Known(None));
             }
             return Err(Error::failed(format!(
                 "pravo can't read the backend {}; give a pulled copy of its state to {}",
@@ -280,7 +288,7 @@ impl Folder<'_> {
         let publishing = self.publishing(backend, state);
         let accept = |digest: Option<&str>| match publishing {
             Publishing::OnDisk => self.look_at_local_file(place, state, digest),
-            Publishing::Off | Publishing::UnderLock => Ok(()),
+            Publishing::Off | Publishing::UnderLock => Ok(None),
         };
         let file = match early.map_or_else(|| compare(self, place, sync), Ok)? {
             TfstateStatus::New(file) => *file,
@@ -288,10 +296,10 @@ impl Folder<'_> {
                 return Err(Error::Stale(vec![missing(place, &self.command_hints())]));
             }
             TfstateStatus::Missing if sync.imported().is_none() && !sync.has_changes() => {
-                return check_digest().map(|()| None);
+                return check_digest().map(|()| Found::Known(None));
             }
-            TfstateStatus::Missing => return accept(None).map(|()| None),
-            TfstateStatus::Known(digest) => return accept(Some(&digest)).map(|()| None),
+            TfstateStatus::Missing => return accept(None).map(Found::Known),
+            TfstateStatus::Known(digest) => return accept(Some(&digest)).map(Found::Known),
         };
 
         if !file.is_encrypted {
@@ -305,7 +313,7 @@ impl Folder<'_> {
             if access != StateAccess::Show {
                 refuse_if_locked(&self.storage, Some(place), Some(state))?;
             }
-            return check_digest().map(|()| Some(file));
+            return check_digest().map(|()| Found::New(file.into()));
         }
         Err(Error::Stale(vec![conflict(
             &place.to_string(),
@@ -469,25 +477,6 @@ impl Folder<'_> {
         self.shelter_state(backend);
     }
 
-    /// Updates the backend's digest and `publish_tfstate` in the sync record. If a `state` block
-    /// names the state, it also writes the pointer by which other roots find it.
-    pub(crate) fn note_place(&self, backend: &Backend, state: &State) -> Result<(), Error> {
-        if backend.is_state_named {
-            let remembered = &self.as_remembered(backend, state);
-            self.leave_pointer(remembered, self.current_sync(state)?.has_changes())?;
-        }
-
-        let follow = |sync: &mut TfstateSync| {
-            let before = sync.clone();
-            sync.follow_settings(backend.place.digest(), self.publish_setting());
-            *sync != before
-        };
-        if sync_of(state).is_some_and(|it| follow(&mut it.clone())) {
-            self.wait(state.change_sync(follow))?;
-        }
-        Ok(())
-    }
-
     /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
     /// number of records.
     pub(crate) fn take_over_by_hand(
@@ -568,6 +557,7 @@ impl Folder<'_> {
             })?;
         }
         self.register_state(backend, &settings.state, file.dialect.or(sync.dialect()));
+        self.catch_up(Duration::ZERO)?;
         Ok(file.records.len())
     }
 

@@ -3,11 +3,12 @@
 //!
 //! A server has no room for a pointer, so its root has to say whether it publishes.
 
-use super::Folder;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
+use crate::kind::folder::Folder;
 use crate::storage::RemoteStateError;
+use pravo_model::meta::Publishing;
 use pravo_model::{BucketLocation, Diagnostic, StateLocation, json};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{Durability, ObjectStore};
@@ -19,7 +20,7 @@ const KEY: &str = "elsewhere.json";
 
 /// The content of a pointer. It has no endpoint, so it can't send a reader's credentials anywhere.
 #[derive(PartialEq, Serialize, Deserialize)]
-pub(super) struct StatePointer {
+pub(crate) struct StatePointer {
     /// The URL of the state, or its path. The path starts at the directory of a local file, and
     /// else at the root.
     state: String,
@@ -29,7 +30,7 @@ pub(super) struct StatePointer {
 
 impl StatePointer {
     /// Reads the pointer of a file. A reader without access continues without it.
-    pub(super) fn read(
+    pub(crate) fn read(
         context: &Context,
         place: &Tfstate,
     ) -> Result<Option<Self>, RemoteStateError> {
@@ -49,7 +50,7 @@ impl StatePointer {
     }
 
     /// Returns the state in which a reader finds newer outputs than in the file, if there is one.
-    pub(super) fn for_reader(
+    pub(crate) fn for_reader(
         &self,
         place: &Tfstate,
     ) -> Result<Option<StateLocation>, RemoteStateError> {
@@ -61,7 +62,7 @@ impl StatePointer {
             .ok_or_else(|| self.out_of_reach(place))
     }
 
-    pub(super) fn out_of_reach(&self, place: &Tfstate) -> RemoteStateError {
+    pub(crate) fn out_of_reach(&self, place: &Tfstate) -> RemoteStateError {
         RemoteStateError::Failed(format!(
             "{place} is out of date, since pravo keeps that state in {}; set publish_tfstate in \
              that root and apply it, or delete {} if it has gone back to Terraform",
@@ -121,15 +122,23 @@ impl Folder<'_> {
     }
 
     /// Returns the state that the pointer of a file leads to, if that can be reached.
-    pub(super) fn pointed_state(&self, place: &Tfstate) -> Result<Option<StateLocation>, Error> {
+    pub(crate) fn pointed_state(&self, place: &Tfstate) -> Result<Option<StateLocation>, Error> {
         let pointer = StatePointer::read(self, place).map_err(|it| it.to_string())?;
         Ok(pointer.and_then(|it| it.target(place)))
     }
 
     /// Leaves a pointer to a state that does not lie beside its file.
-    pub(crate) fn leave_pointer(&self, backend: &Backend, has_changes: bool) -> Result<(), Error> {
-        let named = self.written_settings().filter(|_| backend.is_state_named);
-        named.map_or(Ok(()), |it| self.point_to(backend, &it.state, has_changes))
+    pub(super) fn leave_pointer(
+        &self,
+        backend: &Backend,
+        publishing: Publishing,
+        has_changes: bool,
+    ) -> Result<(), Error> {
+        let publishes = publishing == Publishing::UnderLock;
+        match self.written_settings().filter(|_| backend.is_state_named) {
+            Some(named) => self.point_to(backend, &named.state, publishes, has_changes),
+            None => Ok(()),
+        }
     }
 
     /// Makes the pointer lead to a location, or removes it if that is the usual one.
@@ -137,6 +146,7 @@ impl Folder<'_> {
         &self,
         backend: &Backend,
         location: &StateLocation,
+        publishes: bool,
         has_changes: bool,
     ) -> Result<(), Error> {
         let Some(place) = &backend.place.tfstate else {
@@ -146,17 +156,17 @@ impl Folder<'_> {
 
         // On a disk without a file or an old state, nothing could be taken by mistake.
         let is_bare = place.is_local()
-            && !backend.is_published
+            && !publishes
             && !self.provider_dir.join(&place.path).exists()
             && !Path::new(&usual.path).exists();
         let pointer = (self.state_id(location) != usual && !is_bare).then(|| StatePointer {
             state: self.as_target(place, location),
-            is_file_current: backend.is_published || !has_changes,
+            is_file_current: publishes || !has_changes,
         });
         self.store_pointer(place, pointer.as_ref())
     }
 
-    pub(super) fn store_pointer(
+    pub(crate) fn store_pointer(
         &self,
         place: &Tfstate,
         pointer: Option<&StatePointer>,

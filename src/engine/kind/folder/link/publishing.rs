@@ -3,34 +3,22 @@
 //! `publish_tfstate` decides. Without it the state does, because a branch may be older than the
 //! setting. A new state publishes unless it is encrypted or does not lie beside its file.
 
-use super::Folder;
+use super::decide;
 use super::take_over::{name_of, sync_of};
 use crate::backend::server::lacks_lock;
 use crate::error::Error;
-use pravo_actors::codes;
+use crate::kind::folder::Folder;
 use pravo_model::StateLocation;
 use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_spec::terraform::Backend;
 use pravo_store::State;
-use std::sync::atomic::Ordering;
 
 impl Folder<'_> {
     /// Returns how the folder publishes a state.
     pub(crate) fn publishing(&self, backend: &Backend, state: &State) -> Publishing {
-        if backend.is_published {
-            return Publishing::UnderLock;
-        }
-
         let default = self.default_publishing(backend);
-        let remembered = sync_of(state).map_or(default, |it| it.publishing(default));
-        if remembered == Publishing::Off
-            || self.publish_setting().is_some()
-            || self.folder_facts.is_file_denied.load(Ordering::Relaxed)
-            || self.refuse_to_publish(backend, state).is_err()
-        {
-            return Publishing::Off;
-        }
-        remembered
+        let may_publish = || self.refuse_to_publish(backend, state).is_ok();
+        decide::publishing(self.publish_setting(), default, sync_of(state), may_publish)
     }
 
     /// Returns how a state that is new at this place publishes.
@@ -51,31 +39,6 @@ impl Folder<'_> {
         }
     }
 
-    /// Returns the backend as if it had `publish_tfstate = true`, if the state has that effect.
-    pub(crate) fn as_remembered(&self, backend: &Backend, state: &State) -> Backend {
-        Backend {
-            is_published: self.publishing(backend, state) == Publishing::UnderLock,
-            ..backend.clone()
-        }
-    }
-
-    /// Ends the default for good, if the first apply was denied the file or its lock. Returns false
-    /// if the error is another one, or if the state has to publish.
-    pub(crate) fn give_up_default(&self, state: &State, error: &Error) -> Result<bool, Error> {
-        if !error.has_code(codes::ACCESS_DENIED)
-            || self.publish_setting().is_some()
-            || !self.wait(state.change_sync(TfstateSync::stop_publishing))?
-        {
-            return Ok(false);
-        }
-
-        tracing::debug!(%error, "the state does not publish");
-        self.folder_facts
-            .is_file_denied
-            .store(true, Ordering::Relaxed);
-        Ok(true)
-    }
-
     /// Says what becomes of Terraform's file, before a person is asked to confirm an apply.
     /// `planned` is the state that the plan was made from, which may be a copy in memory.
     pub(crate) fn tell_before_question(
@@ -89,7 +52,7 @@ impl Folder<'_> {
             .then(|| self.storage.open(location))
             .transpose()?;
         let stored = stored.as_ref().unwrap_or(planned);
-        if backend.is_published {
+        if self.asks_to_publish() {
             self.refuse_to_publish(backend, stored)?;
         }
 
@@ -119,18 +82,27 @@ impl Folder<'_> {
     }
 
     /// Warns that Terraform's file gets no further changes.
-    pub(crate) fn warn_of_outdated_file(&self, backend: &Backend, state: &State) {
-        let settings = self.settings_file();
-        let or_publish = if self.folder_facts.is_file_denied.load(Ordering::Relaxed) {
-            format!(
-                ", or allow pravo to lock and write it, and keep it current with publish_tfstate \
-                 in {settings}"
-            )
-        } else if self.refuse_to_publish(backend, state).is_ok() {
-            format!(", or keep it current with publish_tfstate in {settings}")
-        } else {
-            String::new()
+    pub(super) fn warn_of_outdated_file(&self, backend: &Backend, state: &State) {
+        let or_publish = match self.refuse_to_publish(backend, state) {
+            Ok(()) => format!(
+                ", or keep it current with publish_tfstate in {}",
+                self.settings_file()
+            ),
+            Err(_) => String::new(),
         };
+        self.warn_of_file(backend, &or_publish);
+    }
+
+    /// Warns that the state gives up publishing, because its first apply was denied.
+    pub(super) fn warn_of_denied_file(&self, backend: &Backend) {
+        let or_publish = format!(
+            ", or allow pravo to lock and write it, and keep it current with publish_tfstate in {}",
+            self.settings_file()
+        );
+        self.warn_of_file(backend, &or_publish);
+    }
+
+    fn warn_of_file(&self, backend: &Backend, or_publish: &str) {
         self.warn_once(format!(
             "{} is out of date from now on, also for any terraform_remote_state that reads it; \
              before you use Terraform here again, run {}{or_publish}",

@@ -1,6 +1,6 @@
 //! Reads Terraform's state file, and replaces it if it is still the version that was read.
 //!
-//! This is the only code that writes that file. `state/exchange/publish` decides what it gets.
+//! This is the only code that writes that file. `publisher.rs` decides what it gets.
 
 use super::digest::DigestItem;
 use crate::backend::{local_file, server};
@@ -68,12 +68,12 @@ impl StoredFile {
     }
 
     /// Returns true if there is a file, even an empty one.
-    pub(super) fn exists(&self) -> bool {
+    pub(crate) fn exists(&self) -> bool {
         self.bytes.is_some()
     }
 
     /// Deletes this version from a disk or a bucket, with its digest in DynamoDB.
-    pub(super) fn delete(&self, context: &Context, place: &Tfstate) -> Result<(), Error> {
+    pub(crate) fn delete(&self, context: &Context, place: &Tfstate) -> Result<(), Error> {
         let Some((location, version)) = place.bucket.as_ref().zip(self.version.as_ref()) else {
             return local_file::remove(&context.storage, place);
         };
@@ -130,6 +130,6 @@ fn probed_bucket(
 }
 
 /// Returns the bytes of the state file, unless it is absent.
-pub(super) fn read_tfstate(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, Error> {
+pub(crate) fn read_tfstate(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, Error> {
     Ok(StoredFile::read(context, place)?.bytes)
 }

@@ -11,15 +11,15 @@ use pravo_store::{Records, moves};
 use std::collections::BTreeMap;
 
 /// The records as applies have left them.
-pub(super) struct ConfirmedRecords {
-    pub(super) records: Vec<Record>,
+pub(crate) struct ConfirmedRecords {
+    pub(crate) records: Vec<Record>,
     /// The stored address of each record whose address or edges a plan has changed, by its
     /// confirmed address.
-    pub(super) rewritten: BTreeMap<Address, Address>,
+    pub(crate) rewritten: BTreeMap<Address, Address>,
 }
 
 impl ConfirmedRecords {
-    pub(super) fn of(stored: &Records) -> Self {
+    pub(crate) fn of(stored: &Records) -> Self {
         let mut finished = stored.clone();
         moves::as_finished(&mut finished);
 

@@ -4,11 +4,12 @@
 //! conflict by itself. But a new environment often begins as a copy of a folder without that file,
 //! and would destroy the first one. So each checkout notes in `.pravo` what it has last seen.
 
-use super::Folder;
 use super::compare::read_text;
+use super::decide::{self, Age, LocalFile};
 use super::take_over::sync_of;
 use crate::error::Error;
 use crate::invocation::write;
+use crate::kind::folder::Folder;
 use crate::tfstate::{FileBehind, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
@@ -18,7 +19,6 @@ use pravo_plan::{Action, Change, Plan};
 use pravo_spec::terraform::Tfstate;
 use pravo_store::State;
 use serde::{Deserialize, Serialize};
-use std::sync::{MutexGuard, PoisonError};
 
 const DIRECTORY: &str = ".pravo/tfstate";
 
@@ -39,31 +39,30 @@ impl Folder<'_> {
         place: &Tfstate,
         state: &State,
         digest: Option<&str>,
-    ) -> Result<(), Error> {
+    ) -> Result<Option<FileBehind>, Error> {
         let Some(sync) = sync_of(state).filter(|it| it.has_seen_file()) else {
-            return Ok(());
+            return Ok(None);
         };
         let seen = self.last_seen(place, state)?;
         if seen.as_ref().is_some_and(|it| Some(&*it.sha256) == digest) {
-            return Ok(());
+            return Ok(None);
         }
 
         let version = read_text(self, place, sync)?.as_deref().map(version_of);
-        let is_older_than = |serial| version.as_ref().is_none_or(|it| it.serial < serial);
-        match &version {
-            Some(version) if !is_older_than(sync.last_serial()) => {
-                self.note_local_file(place, state, version);
-            }
-            _ => {
-                *self.file_behind() = Some(FileBehind {
-                    file: place.to_string(),
-                    state: state.location().to_owned(),
-                    is_missing: version.is_none(),
-                    is_set_back: seen.is_some_and(|it| is_older_than(it.serial)),
-                });
-            }
+        let age = decide::age(LocalFile {
+            serial: version.as_ref().map(|it| it.serial),
+            seen_here: seen.map(|it| it.serial),
+            newest: sync.last_serial(),
+        });
+        if let Some(version) = version.as_ref().filter(|_| age == Age::Current) {
+            self.note_local_file(place, state, version);
         }
-        Ok(())
+        Ok((age != Age::Current).then(|| FileBehind {
+            file: place.to_string(),
+            state: state.location().to_owned(),
+            is_missing: version.is_none(),
+            is_set_back: age == Age::SetBack,
+        }))
     }
 
     /// Notes that the checkout has this version of the file.
@@ -86,16 +85,17 @@ impl Folder<'_> {
     }
 
     /// Removes the note of a file that is deleted on purpose.
-    pub(super) fn forget_local_file(&self, place: &Tfstate) {
+    pub(crate) fn forget_local_file(&self, place: &Tfstate) {
         std::fs::remove_file(self.root.join(path_of(place))).ok();
     }
 
     /// Fails if a plan creates or destroys anything although the file was set back. Otherwise it
     /// warns of any doubt about the records.
-    pub(crate) fn check_against_local_file(&self, plan: &Plan) -> Result<(), Error> {
-        let Some(behind) = self.file_behind().clone() else {
-            return Ok(());
-        };
+    pub(crate) fn check_against_local_file(
+        &self,
+        behind: &FileBehind,
+        plan: &Plan,
+    ) -> Result<(), Error> {
         let destroys = plan.changes.iter().any(Change::destroys);
         let creates = plan
             .changes
@@ -107,7 +107,7 @@ impl Folder<'_> {
                 "{}; pravo creates and destroys nothing until you choose a side",
                 behind.describe()
             ));
-            return Err(Error::Failed(vec![error.with_help(self.ways_out(&behind))]));
+            return Err(Error::Failed(vec![error.with_help(self.ways_out(behind))]));
         }
         if !behind.is_set_back && destroys {
             let FileBehind { file, state, .. } = behind;
@@ -116,24 +116,19 @@ impl Folder<'_> {
                  is a copy for another environment, delete {state} first"
             ));
         }
-        self.warn_of_local_file();
+        self.warn_of_local_file(behind);
         Ok(())
     }
 
     /// Warns if the file was set back.
-    pub(crate) fn warn_of_local_file(&self) {
-        if let Some(behind) = self.file_behind().clone().filter(|it| it.is_set_back) {
+    pub(super) fn warn_of_local_file(&self, behind: &FileBehind) {
+        if behind.is_set_back {
             self.warn_once(format!(
                 "{}, which the next apply would write to it; {}",
                 behind.describe(),
-                self.ways_out(&behind)
+                self.ways_out(behind)
             ));
         }
-    }
-
-    pub(super) fn file_behind(&self) -> MutexGuard<'_, Option<FileBehind>> {
-        let behind = self.folder_facts.file_behind.lock();
-        behind.unwrap_or_else(PoisonError::into_inner)
     }
 
     fn ways_out(&self, behind: &FileBehind) -> String {

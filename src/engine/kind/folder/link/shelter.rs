@@ -3,9 +3,9 @@
 //! That command removes the directory of a workspace whose own file has no resources. So pravo's
 //! state moves into a directory beside it, and leaves a link where earlier releases look for it.
 
-use super::Folder;
 use crate::context::Context;
 use crate::invocation::write;
+use crate::kind::folder::Folder;
 use pravo_model::StateLocation;
 use pravo_spec::terraform::{Backend, SHELTER};
 use rustix::fs::{CWD, RenameFlags, renameat_with};

@@ -19,20 +19,20 @@
 //! - A version counts as complete only if no apply ran while its records were read. pravo imports
 //!   Terraform's later changes only if they are based on a complete version.
 
+use super::compare::{is_known, missing};
+use super::decide::{self, PresentFile, Replacement};
+use super::digest::DigestItem;
+use super::stored_file::StoredFile;
+use super::take_over::sync_of;
+use super::{ExportContents, pulled_version};
 use crate::backend::local_file;
 use crate::backend::lock_share::takes_turns;
 use crate::error::Error;
 use crate::kind::folder::Folder;
-use crate::kind::folder::compare::{is_known, missing};
-use crate::kind::folder::digest::DigestItem;
-use crate::kind::folder::stored_file::StoredFile;
-use crate::kind::folder::take_over::sync_of;
-use crate::state::exchange::export::ExportContents;
-use crate::state::exchange::transfer::pulled_version;
 use crate::tfstate::{has_same_contents, is_encrypted, version_of};
 use pravo_model::meta::{Confirmation, Publishing, TfstateSync};
 use pravo_model::terraform::{LockInfo, TfstateVersion};
-use pravo_model::{StateLocation, TransactionId};
+use pravo_model::{Diagnostic, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{LastMeta, State};
 use std::time::{Duration, Instant};
@@ -184,43 +184,32 @@ impl Publisher<'_> {
 
     /// Returns false if a file needs no write. Fails if it needs one, but has unknown changes.
     fn may_replace(&self, text: Option<&str>, sync: &TfstateSync) -> Result<bool, Error> {
-        let place = self.place;
-        let Some(text) = text else {
-            if sync.expects_file() {
-                return Err(Error::Failed(vec![missing(
-                    place,
-                    &self.folder.command_hints(),
-                )]));
+        let (folder, place) = (self.folder, self.place);
+        let version = text.map(version_of);
+        let present = text
+            .zip(version.as_ref())
+            .map(|(text, version)| PresentFile {
+                version,
+                is_known: is_known(place, text, &version.sha256, sync),
+            });
+
+        let problem = match decide::replacement(present, sync) {
+            Replacement::Needless => return Ok(false),
+            Replacement::Safe => return Ok(true),
+            Replacement::Missing => missing(place, &folder.command_hints()),
+            Replacement::OfImport | Replacement::Conflict if text.is_some_and(is_encrypted) => {
+                Diagnostic::error(format!(
+                    "{place} is encrypted, and pravo writes no encrypted file"
+                ))
             }
-            return Ok(sync.has_changes() || sync.has_finished_import());
+            Replacement::OfImport => return Ok(true),
+            Replacement::Conflict => Diagnostic::error(format!(
+                "{place} has changes that pravo has not read; choose a side with {} or \
+                 -prefer=pravo",
+                folder.command("state import-tfstate -prefer=tfstate")
+            )),
         };
-
-        let version = version_of(text);
-        let is_known = is_known(place, text, &version.sha256, sync);
-        if sync.has_published(&version.sha256) {
-            return Ok(true);
-        }
-        if !sync.has_changes() || !is_known && sync.is_superseded_by(&version) {
-            return Ok(false);
-        }
-        if is_encrypted(text) {
-            return Err(Error::failed(format!(
-                "{place} is encrypted, and pravo writes no encrypted file"
-            )));
-        }
-
-        // The import of a pulled copy notes the digest of the file, although the copy may be older.
-        if is_known
-            && sync
-                .imported()
-                .is_some_and(|it| it.is_same_version(&version))
-        {
-            return Ok(true);
-        }
-        Err(Error::failed(format!(
-            "{place} has changes that pravo has not read; choose a side with {} or -prefer=pravo",
-            self.folder.command("state import-tfstate -prefer=tfstate")
-        )))
+        Err(Error::Failed(vec![problem]))
     }
 
     /// Steps 2 to 5. Returns false if the attempt has to be repeated: another job has written or

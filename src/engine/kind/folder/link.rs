@@ -1,0 +1,239 @@
+//! The link between the state of a folder and Terraform's state file.
+//!
+//! A command meets the file in two places. When it opens the state, `take_over.rs` imports the file
+//! if that is due. When it writes, it needs [`Changes`], which checks the file and takes
+//! Terraform's lock before the first write, and publishes the file after the last one.
+//!
+//! `decide.rs` has the rules as functions without effects, and the sync record in the state's
+//! metadata has the facts that they go by.
+
+mod changes;
+pub(crate) mod compare;
+mod contents;
+mod decide;
+pub(crate) mod digest;
+mod last_seen;
+mod migration;
+pub(super) mod pointer;
+mod publish;
+mod publisher;
+mod publishing;
+mod server;
+mod shelter;
+pub(crate) mod stored_file;
+pub(crate) mod take_over;
+
+pub(crate) use changes::{Changes, Extent};
+pub(crate) use contents::{ExportContents, pulled_version, records_for_file};
+pub(super) use migration::{Migration, Source};
+
+use super::Folder;
+use crate::backend::lock::refuse_if_locked;
+use crate::backend::lock_share::TfstateLockShare;
+use crate::cancel::CancelToken;
+use crate::context::Context;
+use crate::error::Error;
+use crate::tfstate::TfstateStatus;
+use compare::{compare, needs_file};
+use pravo_actors::codes;
+use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_spec::terraform::{Backend, Tfstate};
+use pravo_store::State;
+use take_over::{name_of, sync_of};
+
+/// The link of one stored state, for the time in which a command writes it.
+struct TfstateLink {
+    context: Context,
+    /// The backend as it was at the start. The folder may be edited during an apply.
+    backend: Backend,
+    state: State,
+    publishing: Publishing,
+    /// The share in Terraform's lock, from the first change until the file is written.
+    share: Option<TfstateLockShare>,
+    /// True once the sync record says that the records are ahead of the file.
+    is_ahead: bool,
+}
+
+impl TfstateLink {
+    fn new(folder: Folder<'_>, backend: &Backend, state: &State) -> Self {
+        Self {
+            context: Context::clone(&folder),
+            backend: backend.clone(),
+            state: state.clone(),
+            publishing: folder.publishing(backend, state),
+            share: None,
+            is_ahead: false,
+        }
+    }
+
+    fn folder(&self) -> Folder<'_> {
+        Folder::of(&self.context)
+    }
+
+    /// Returns the file, unless pravo can't reach it or `-state` names another.
+    fn place(&self) -> Option<&Tfstate> {
+        let place = self.backend.place.tfstate.as_ref();
+        place.filter(|_| !self.backend.is_bypassed)
+    }
+
+    /// Gets ready for a write. It can be repeated, and then makes sure that all still holds.
+    fn begin(&mut self, extent: Extent, cancel: &CancelToken) -> Result<(), Error> {
+        match extent {
+            Extent::Notes => self.note_place(),
+            Extent::Records => self.get_ahead(cancel),
+            Extent::Copy if self.publishing == Publishing::UnderLock => {
+                self.keep_terraform_out(cancel)
+            }
+            Extent::Copy => Ok(()),
+        }
+    }
+
+    /// Checks that Terraform has not worked since the state was opened, and from then on keeps the
+    /// file from replacing the changes of this command.
+    fn get_ahead(&mut self, cancel: &CancelToken) -> Result<(), Error> {
+        let opened = sync_of(&self.state).cloned();
+        let opened = opened.ok_or_else(|| Error::failed("the state has not been taken over"))?;
+
+        self.folder()
+            .refuse_runs_on_server(&self.backend, self.publishing, &opened)?;
+        self.keep_terraform_out(cancel)?;
+
+        let (folder, backend) = (self.folder(), &self.backend);
+        let outdated = || {
+            Error::stale(format!(
+                "{} has changed in the meantime; run the command again",
+                name_of(backend)
+            ))
+        };
+        let is_checked = self.is_ahead && self.share.as_ref().is_some_and(|it| it.is_unbroken);
+        if !is_checked && self.has_news()? {
+            return Err(outdated());
+        }
+        folder.leave_pointer(backend, self.publishing, true)?;
+
+        let dialect = folder
+            .recorded_dialect(&opened)
+            .unwrap_or_else(|| folder.dialect());
+        let is_current = folder.wait(self.state.change_sync(|sync| {
+            sync.follow_settings(backend.place.digest(), folder.publish_setting());
+            sync.begin_changes(Some(dialect));
+            sync.imported() == opened.imported()
+        }))?;
+        if !is_current {
+            return Err(outdated());
+        }
+
+        if opened.is_file_current() && folder.publishing(backend, &self.state) == Publishing::Off {
+            folder.warn_of_outdated_file(backend, &self.state);
+        }
+        self.is_ahead = true;
+        Ok(())
+    }
+
+    /// Updates the backend's digest and `publish_tfstate` in the sync record. If a `state` block
+    /// names the state, it also writes the pointer by which other roots find it.
+    fn note_place(&self) -> Result<(), Error> {
+        let (folder, backend) = (self.folder(), &self.backend);
+        if backend.is_state_named {
+            let has_changes = folder.current_sync(&self.state)?.has_changes();
+            folder.leave_pointer(backend, self.publishing, has_changes)?;
+        }
+
+        let follow = |sync: &mut TfstateSync| {
+            let before = sync.clone();
+            sync.follow_settings(backend.place.digest(), folder.publish_setting());
+            *sync != before
+        };
+        if sync_of(&self.state).is_some_and(|it| follow(&mut it.clone())) {
+            folder.wait(self.state.change_sync(follow))?;
+        }
+        Ok(())
+    }
+
+    /// Takes Terraform's lock if the state publishes under it, and else checks that it is free.
+    fn keep_terraform_out(&mut self, cancel: &CancelToken) -> Result<(), Error> {
+        if self.publishing == Publishing::UnderLock && !self.backend.is_bypassed {
+            self.folder()
+                .refuse_to_publish(&self.backend, &self.state)?;
+            match self.hold_lock(cancel) {
+                Err(error) if self.give_up_default(&error)? => {}
+                held => return held,
+            }
+        }
+
+        let Some(place) = &self.backend.place.tfstate else {
+            return Ok(());
+        };
+        let has_left =
+            sync_of(&self.state).is_some_and(|it| crate::backend::server::is_of_copy(place, it));
+        refuse_if_locked(
+            &self.context.storage,
+            Some(place).filter(|_| !has_left),
+            Some(&self.state),
+        )
+    }
+
+    /// Takes a share in Terraform's lock, or renews it.
+    fn hold_lock(&mut self, cancel: &CancelToken) -> Result<(), Error> {
+        let storage = &self.context.storage;
+        if let Some(share) = &mut self.share {
+            return share.renew(storage);
+        }
+        if let Some(place) = self.place() {
+            let share = TfstateLockShare::begin(storage, place, self.state.clone(), cancel)?;
+            self.share = Some(share);
+        }
+        Ok(())
+    }
+
+    /// Ends the default for good, if the first apply was denied the file or its lock. Returns false
+    /// if the error is another one, or if the state has to publish.
+    fn give_up_default(&mut self, error: &Error) -> Result<bool, Error> {
+        let folder = self.folder();
+        if !error.has_code(codes::ACCESS_DENIED)
+            || folder.publish_setting().is_some()
+            || !folder.wait(self.state.change_sync(TfstateSync::stop_publishing))?
+        {
+            return Ok(false);
+        }
+
+        tracing::debug!(%error, "the state does not publish");
+        folder.warn_of_denied_file(&self.backend);
+        self.publishing = Publishing::Off;
+        Ok(true)
+    }
+
+    /// Returns true unless the file is the last one that pravo has seen. Other jobs may publish
+    /// meanwhile, so a new version counts only if the sync record is the same before and after the
+    /// read.
+    fn has_news(&self) -> Result<bool, Error> {
+        let Some(place) = &self.backend.place.tfstate else {
+            return Ok(false);
+        };
+
+        let folder = self.folder();
+        let mut before = folder.current_sync(&self.state)?;
+        loop {
+            match compare(&folder, place, &before)? {
+                TfstateStatus::Known(_) => return Ok(false),
+                TfstateStatus::Missing => return Ok(needs_file(self.publishing, place, &before)),
+                TfstateStatus::New(_) => {}
+            }
+
+            let after = folder.current_sync(&self.state)?;
+            if after.has_seen_same_files(&before) {
+                return Ok(true);
+            }
+            before = after;
+        }
+    }
+}
+
+/// A share that nobody has ended, as after a panic, is left to the next apply.
+impl Drop for TfstateLink {
+    fn drop(&mut self) {
+        if let Some(share) = self.share.take() {
+            self.context.warn(&share.give_up(&self.context.storage));
+        }
+    }
+}

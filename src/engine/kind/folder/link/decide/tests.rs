@@ -1,0 +1,121 @@
+use super::*;
+use Publishing::{Off, OnDisk, UnderLock};
+use pravo_model::TransactionId;
+use pravo_model::meta::Confirmation;
+
+fn version(name: &str, serial: u64) -> TfstateVersion {
+    TfstateVersion {
+        lineage: "one".to_owned(),
+        serial,
+        sha256: name.to_owned(),
+        ..TfstateVersion::default()
+    }
+}
+
+fn claimed(default: Publishing) -> TfstateSync {
+    let mut sync = TfstateSync::default();
+    sync.claim("default", "place".to_owned(), default);
+    sync
+}
+
+fn imported() -> TfstateSync {
+    let mut sync = claimed(UnderLock);
+    sync.begin_import(None);
+    sync.finish_import(&version("theirs", 5), &TransactionId::unknown(), false);
+    sync
+}
+
+fn ahead(mut sync: TfstateSync) -> TfstateSync {
+    sync.begin_changes(None);
+    sync
+}
+
+/// Returns a state that has written the version "ours", with the serial number 1,005.
+fn published() -> TfstateSync {
+    let mut sync = ahead(imported());
+    let begun = sync.begin_version(&version("theirs", 5));
+    let ours = version("ours", begun);
+    sync.announce(&ours, None);
+    sync.confirm(
+        &ours,
+        Confirmation {
+            begun,
+            idle_at: Some(&TransactionId::unknown()),
+            is_in_each_checkout: false,
+        },
+    );
+    sync
+}
+
+#[test]
+fn the_setting_decides_on_publishing_and_else_the_state() {
+    // The setting, the default of the place, the default when the state began, may it publish.
+    for (setting, default, began, may, expected) in [
+        (Some(true), Off, Some(Off), true, UnderLock),
+        (Some(true), OnDisk, Some(OnDisk), false, UnderLock),
+        (Some(false), UnderLock, Some(UnderLock), true, Off),
+        (None, OnDisk, None, true, OnDisk),
+        (None, UnderLock, None, true, UnderLock),
+        (None, UnderLock, None, false, Off),
+        (None, OnDisk, Some(OnDisk), true, OnDisk),
+        (None, OnDisk, Some(Off), true, Off),
+        (None, Off, Some(UnderLock), true, UnderLock),
+        (None, Off, Some(OnDisk), true, Off),
+        (None, UnderLock, Some(UnderLock), false, Off),
+    ] {
+        let sync = began.map(claimed);
+        let found = publishing(setting, default, sync.as_ref(), || may);
+        assert_eq!(found, expected, "{setting:?} {default:?} {began:?} {may}");
+    }
+}
+
+#[test]
+fn a_local_file_is_set_back_only_where_a_newer_one_has_been() {
+    for (serial, seen_here, expected) in [
+        (Some(9), None, Age::Current),
+        (Some(9), Some(4), Age::Current),
+        (Some(4), None, Age::NeverUpdated),
+        (Some(4), Some(4), Age::NeverUpdated),
+        (None, None, Age::NeverUpdated),
+        (Some(4), Some(9), Age::SetBack),
+        (None, Some(4), Age::SetBack),
+    ] {
+        let file = LocalFile {
+            serial,
+            seen_here,
+            newest: 9,
+        };
+        assert_eq!(age(file), expected, "{file:?}");
+    }
+}
+
+#[test]
+fn only_a_file_that_pravo_has_read_is_replaced() {
+    use Replacement::{Conflict, Missing, Needless, OfImport, Safe};
+
+    let rows = [
+        (claimed(UnderLock), None, Needless),
+        (ahead(claimed(UnderLock)), None, Safe),
+        (ahead(claimed(UnderLock)), Some(("other", 1)), Conflict),
+        (imported(), None, Missing),
+        (imported(), Some(("theirs", 5)), Needless),
+        (imported(), Some(("other", 6)), Needless),
+        (ahead(imported()), Some(("theirs", 5)), OfImport),
+        (ahead(imported()), Some(("theirs", 6)), Conflict),
+        (ahead(imported()), Some(("other", 6)), Conflict),
+        (published(), None, Missing),
+        (published(), Some(("ours", 1005)), Safe),
+        (published(), Some(("later", 1006)), Needless),
+        (published(), Some(("theirs", 5)), Conflict),
+        (ahead(published()), Some(("ours", 1005)), Safe),
+        (ahead(published()), Some(("later", 1006)), Conflict),
+    ];
+    for (row, (sync, file, expected)) in rows.into_iter().enumerate() {
+        let file = file.map(|(name, serial)| version(name, serial));
+        let present = file.as_ref().map(|version| PresentFile {
+            version,
+            is_known: sync.knows(&version.sha256),
+        });
+        assert_eq!(replacement(present, &sync), expected, "row {row}");
+    }
+}

@@ -1,0 +1,125 @@
+//! Keeps Terraform's state file current: at the end of each apply or edit, and during a long apply.
+//!
+//! `publisher.rs` writes one version. If that fails and the file is out of date, Terraform's lock
+//! stays.
+
+use super::TfstateLink;
+use super::publisher::Publisher;
+use crate::cancel::CancelToken;
+use crate::error::Error;
+use crate::retry::{self, AttemptScope};
+use pravo_model::Diagnostic;
+use pravo_model::meta::Publishing;
+use pravo_store::StoppedJobs;
+use std::time::Duration;
+
+/// The time to wait for other commands that are writing a local file.
+const DISK_TIMEOUT: Duration = Duration::from_secs(30);
+
+impl TfstateLink {
+    /// Writes the file if the state publishes and the file is out of date, and releases Terraform's
+    /// lock.
+    pub(super) fn end(&mut self, timeout: Duration) -> Result<(), Error> {
+        let mut stopped = StoppedJobs::default();
+        let published = self.publish(&mut stopped, timeout);
+
+        let (share, storage) = (self.share.take(), &self.context.storage);
+        let Err(cause) = published else {
+            return share.map_or(Ok(()), |it| it.end(storage, &stopped));
+        };
+
+        let mut error = Diagnostic::error(
+            "the changes are recorded, but Terraform's state file is not up to date",
+        )
+        .with_causes(cause.diagnostics());
+        let is_ahead = || {
+            let sync = self.folder().current_sync(&self.state);
+            sync.map_or(true, |it| it.is_ahead())
+        };
+        let help = match share {
+            Some(share) if is_ahead() => share.give_up(storage),
+            other => {
+                if let Some(Err(failure)) = other.map(|it| it.end(storage, &stopped)) {
+                    error = error.with_causes(failure.diagnostics());
+                }
+                format!(
+                    "once that is fixed, any {} writes the file",
+                    storage.command("apply")
+                )
+            }
+        };
+        Err(Error::Failed(vec![error.with_help(help)]))
+    }
+
+    /// Writes what an apply has finished so far. The apply keeps its share in the lock, if it has
+    /// one.
+    pub(super) fn publish_progress(&mut self) -> Result<(), Error> {
+        if self.share.is_none() {
+            return self.end(Duration::ZERO);
+        }
+        self.write(&mut StoppedJobs::default())
+    }
+
+    /// Writes the file under Terraform's lock, and takes that lock if the command has no share in
+    /// it yet. Sets `stopped` to the stopped jobs whose changes the file then includes.
+    fn publish(&mut self, stopped: &mut StoppedJobs, timeout: Duration) -> Result<(), Error> {
+        if self.share.is_none() && !self.reopen_if_publishing()? {
+            return Ok(());
+        }
+        self.folder()
+            .refuse_to_publish(&self.backend, &self.state)?;
+
+        let timeout = match self.publishing {
+            Publishing::OnDisk => timeout.max(DISK_TIMEOUT),
+            Publishing::Off | Publishing::UnderLock => timeout,
+        };
+        let cancel = CancelToken::default();
+        let published = retry::within(timeout, &cancel, AttemptScope::OneStep, |_| {
+            let is_due =
+                self.share.is_some() || self.publisher().map_or(Ok(false), |it| it.is_due())?;
+            if is_due { self.write(stopped) } else { Ok(()) }
+        });
+
+        match published {
+            Err(error) if self.give_up_default(&error)? => Ok(()),
+            other => other,
+        }
+    }
+
+    /// Reads the sync record again for a command without the lock, since it may have changed that
+    /// record itself. Returns false if the state does not publish.
+    fn reopen_if_publishing(&mut self) -> Result<bool, Error> {
+        // Only on a disk does a command that publishes begin its changes without the lock.
+        let may_publish = self
+            .place()
+            .is_some_and(|it| !self.is_ahead || it.is_local());
+        if !may_publish || self.folder().publish_setting() == Some(false) {
+            return Ok(false);
+        }
+
+        self.state = self.folder().reopen(&self.state)?;
+        self.publishing = self.folder().publishing(&self.backend, &self.state);
+        Ok(self.publishing != Publishing::Off)
+    }
+
+    /// Takes or renews the share in the lock, and writes one version.
+    fn write(&mut self, stopped: &mut StoppedJobs) -> Result<(), Error> {
+        self.hold_lock(&CancelToken::default())?;
+        let Some((publisher, share)) = self.publisher().zip(self.share.as_ref()) else {
+            return Ok(());
+        };
+
+        stopped.clone_from(&share.stopped);
+        publisher.run(&share.own, stopped.running > 1)
+    }
+
+    fn publisher(&self) -> Option<Publisher<'_>> {
+        Some(Publisher {
+            folder: self.folder(),
+            backend: &self.backend,
+            place: self.place()?,
+            state: &self.state,
+            publishing: self.publishing,
+        })
+    }
+}
