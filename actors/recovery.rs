@@ -1,13 +1,15 @@
 //! Keeps the results that the state has not taken in a recovery file, and refuses to go on without
 //! them. An apply that ignored such a file would create its objects a second time.
 
+mod git;
+
 use crate::codes;
 use crate::loaded::LoadedState;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::diagnostic::shell_word;
-use pravo_model::{Address, ClockAndRng, Diagnostic, Spelling, TransactionId};
-use pravo_store::State;
-use pravo_store::recovery::{FailedWrite, Recovery};
+use pravo_model::{Address, ClockAndRng, Diagnostic, ProcessStatus, Spelling, TransactionId};
+use pravo_store::recovery::{FailedWrite, Origin, Recovery};
+use pravo_store::{Error, Locker, State};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -31,61 +33,78 @@ impl Files<'_> {
     ///
     /// # Errors
     /// Names each file that has something else, or that can't be read.
-    pub fn check(&self, state: &State, loaded: &LoadedState) -> Result<(), RunError> {
+    pub fn check(&self, locker: &Locker, loaded: &LoadedState) -> Result<(), RunError> {
         let locks = loaded.rest.iter().flat_map(|rest| &rest.locks);
         let paths = Recovery::find(self.root, locks.filter_map(|lock| lock.txn.as_ref()));
+        if !paths.is_empty() {
+            git::hide_files(self.root);
+        }
 
         let errors = paths
             .iter()
-            .filter_map(|path| self.error_for(path, state, loaded))
-            .map(|it| RunError::of(ErrorKind::Failed, it.with_code(codes::UNRECOVERED)));
+            .filter_map(|path| self.error_for(path, locker, loaded));
         RunError::all(errors.collect()).map_or(Ok(()), Err)
     }
 
-    fn error_for(&self, path: &Path, state: &State, loaded: &LoadedState) -> Option<Diagnostic> {
+    fn error_for(&self, path: &Path, locker: &Locker, loaded: &LoadedState) -> Option<RunError> {
         let name = shown(self.root, path);
-        let (bytes, recovery) = match self.read(path) {
-            Ok(read) => read?,
-            Err(problem) => {
-                let mut error = Diagnostic::error(format!("{name} {problem}"));
-                error.add_help(
-                    "it may have records that the state lacks; if it is not needed, remove it",
-                );
-                return Some(error);
-            }
+        let failure =
+            |kind, error: Diagnostic| Some(RunError::of(kind, error.with_code(codes::UNRECOVERED)));
+        let unreadable = |problem: String| {
+            let help = "it may have records that the state lacks; if it is not needed, remove it";
+            let error = Diagnostic::error(format!("{name} {problem}")).with_help(help);
+            failure(ErrorKind::Failed, error)
         };
-        if state.lineage() != Some(&recovery.lineage) {
+
+        let bytes = match std::fs::read(path) {
+            Ok(bytes) => bytes,
+            // An apply that was only slow has removed its file meanwhile.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
+            Err(error) => return unreadable(format!("can't be read: {error}")),
+        };
+        let is_dealt_with = Recovery::is_recovered(self.root, &bytes);
+        let recovery = match (self.unseal)(bytes.clone()).and_then(|it| Recovery::parse(&it)) {
+            Ok(recovery) if locker.state().lineage() == Some(&recovery.lineage) => recovery,
+            Err(problem) if !is_dealt_with => return unreadable(problem),
+            _ => return None,
+        };
+
+        let mut locks = loaded.rest.iter().flat_map(|rest| &rest.locks);
+        let is_running = locks.any(|lock| {
+            lock.txn.as_ref() == Some(&recovery.txn)
+                && locker.process_status(&lock.holder) == ProcessStatus::Alive
+        });
+        if !is_running && recovery.has_landed(&loaded.records) {
+            std::fs::remove_file(path).ok();
             return None;
         }
 
         let missing = recovery.missing_from(&loaded.records);
-        if missing.is_empty() {
+        if is_dealt_with || missing.is_empty() {
             // Without the note, the file is only read again next time.
             Recovery::note_as_recovered(self.root, &bytes).ok();
             return None;
         }
 
-        let mut error = Diagnostic::error(format!(
-            "the state lacks what an earlier apply did to {}, which is kept in {name}",
-            self.spelling.few(missing, MAX_NAMED)
-        ));
-        error.add_bare_command("record it first", command(self.spelling, &name));
-        Some(error)
-    }
-
-    /// Returns the bytes and the content of a file, unless it has been dealt with.
-    fn read(&self, path: &Path) -> Result<Option<(Vec<u8>, Recovery)>, String> {
-        let bytes = match std::fs::read(path) {
-            // An apply that was only slow has removed its file meanwhile.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            read => read.map_err(|error| format!("can't be read: {error}"))?,
-        };
-        if Recovery::is_recovered(self.root, &bytes) {
-            return Ok(None);
+        let resources = self.spelling.few(missing, MAX_NAMED);
+        if is_running {
+            let error = Diagnostic::error(format!(
+                "a running apply has yet to record what it did to {resources}"
+            ));
+            return failure(
+                ErrorKind::Locked,
+                error.with_help("wait for it with -lock-timeout"),
+            );
         }
-
-        let recovery = Recovery::parse(&(self.unseal)(bytes.clone())?)?;
-        Ok(Some((bytes, recovery)))
+        let mut error = Diagnostic::error(format!(
+            "the state lacks what an earlier apply did to {resources}, which is kept in {name}"
+        ));
+        error.suggest_bare(
+            "record it first",
+            &self.spelling.command_hints,
+            &command(&name),
+        );
+        failure(ErrorKind::Failed, error)
     }
 }
 
@@ -98,6 +117,8 @@ pub(crate) struct OwnFile {
     clock: Arc<dyn ClockAndRng>,
     failed: Vec<FailedWrite>,
     delayed: BTreeMap<Address, FailedWrite>,
+    /// True once a write has found that the bucket is gone. The file then has all records.
+    is_bucket_gone: bool,
     path: Option<PathBuf>,
 }
 
@@ -115,12 +136,14 @@ impl OwnFile {
             clock,
             failed: Vec::new(),
             delayed: BTreeMap::new(),
+            is_bucket_gone: false,
             path: None,
         }
     }
 
     /// Adds a write that has failed. Returns the name of the file.
-    pub(crate) fn add_failed(&mut self, write: FailedWrite) -> io::Result<String> {
+    pub(crate) fn add_failed(&mut self, write: FailedWrite, error: &Error) -> io::Result<String> {
+        self.is_bucket_gone |= error.is_missing_bucket();
         self.delayed.remove(&write.addr);
         self.failed.push(write);
         self.save()
@@ -146,21 +169,30 @@ impl OwnFile {
     fn save(&mut self) -> io::Result<String> {
         let state = &self.state;
         let writes = self.failed.iter().chain(self.delayed.values());
+        let kept = self.is_bucket_gone.then(|| state.kept_records());
         let recovery = Recovery {
+            records: kept
+                .iter()
+                .flatten()
+                .map(|(_, it)| it.value.clone())
+                .collect(),
             txn: self.txn.clone(),
             lineage: state.lineage().unwrap_or_default().to_owned(),
             created: self.clock.now(),
             writes: writes.cloned().collect(),
         };
-        let path = recovery.save_anywhere(&self.root, state.objects().as_ref())?;
+
+        if self.path.is_none() {
+            git::hide_files(&self.root);
+        }
+        let path = recovery.save_anywhere(&self.root, state.objects().as_ref(), Origin::Apply)?;
         Ok(shown(&self.root, self.path.insert(path)))
     }
 }
 
-/// Returns the arguments of the command that recovers a file.
-pub(crate) fn command(spelling: &Spelling, name: &str) -> String {
-    let words = format!("state recover {}", shell_word(name));
-    spelling.command_hints.arguments(&words)
+/// Returns the command that recovers a file.
+pub(crate) fn command(name: &str) -> String {
+    format!("state recover {}", shell_word(name))
 }
 
 fn shown(root: &Path, path: &Path) -> String {

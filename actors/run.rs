@@ -110,9 +110,10 @@ impl RunError {
         }
         if let Some(lock) = of_command {
             let command = format!("force-unlock {}", shell_word(&lock.id()));
-            error.add_command(
+            error.suggest(
                 "only if that command was killed, release its locks with",
-                spelling.command_hints.arguments(&command),
+                &spelling.command_hints,
+                &command,
             );
         }
         Self::of(ErrorKind::Locked, error)
@@ -178,11 +179,10 @@ impl RunError {
     pub(crate) fn with_way_to_forget(mut self, address: &Address, spelling: &Spelling) -> Self {
         if let Some(last) = self.diagnostics.last_mut() {
             let address = spelling.argument(address);
-            last.add_command(
+            last.suggest(
                 "if the object is gone or is to stay, forget it with",
-                spelling
-                    .command_hints
-                    .arguments(&format!("state rm {address}")),
+                &spelling.command_hints,
+                &format!("state rm {address}"),
             );
         }
         self

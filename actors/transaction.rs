@@ -131,13 +131,18 @@ impl Transaction {
             )),
         };
 
+        let next = if error.is_missing_bucket() {
+            ", with the other records; give the root a new backend or state, and run"
+        } else {
+            "; when the state can be written again, run"
+        };
+        let saved = self.recovery.add_failed(write, error);
         let error = &mut failure.diagnostics[0];
-        match self.recovery.add_failed(write) {
-            Ok(name) => error.add_bare_command(
-                &format!(
-                    "What was done is kept in {name}; when the state can be written again, run"
-                ),
-                recovery::command(&self.spelling, &name),
+        match saved {
+            Ok(name) => error.suggest_bare(
+                &format!("What was done is kept in {name}{next}"),
+                &self.spelling.command_hints,
+                &recovery::command(&name),
             ),
             // The records hold secrets, so they are not printed.
             Err(problem) => error.add_help(format!(

@@ -204,6 +204,10 @@ impl Run {
 
         let policy = findings.write_policy;
         let locker = locker_for(context, &specification, &opened, &options, policy)?;
+        if matches!(specification.settings().state, StateLocation::Bucket(_)) {
+            locker.state().keep_records(Some(loaded.records.clone()));
+        }
+
         let conventions = specification.declarations().conventions;
         options.records_refresh = access::records_refresh(&options, opened.is_temporary);
         let is_unprepared = writes_later(options.purpose, conventions);
@@ -321,6 +325,9 @@ impl Run {
     /// Says what an apply would make of Terraform's state file, unless that is as usual.
     pub(crate) fn tell_of_tfstate(&self) -> Result<(), Error> {
         self.folder().map_or(Ok(()), |(folder, backend)| {
+            if let Some(behind) = self.file_behind.as_ref().filter(|it| it.is_set_back) {
+                return Err(Error::Failed(vec![folder.set_back(behind)]));
+            }
             let state = self.locker.state();
             folder.tell_before_question(backend, &self.location, state, self.is_temporary)
         })

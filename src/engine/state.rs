@@ -11,20 +11,22 @@ mod graph;
 mod lock;
 mod log;
 mod query;
+mod recover;
 mod resources;
 mod show;
 mod verify;
 
-pub use crate::kind::folder::link::take_over::Prefer;
+pub use crate::kind::folder::link::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
-pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
+pub use edit::{ProviderReplacement, Removal, StateEditor};
 pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
 pub use lock::{Lock, ReleasedLock, TfstateLock};
 pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
 pub use pravo_model::transaction::Authorship;
+pub use recover::Recovered;
 pub use resources::{Attribute, RecordedResource, Resource};
 pub use verify::{Problem, Verification};
 

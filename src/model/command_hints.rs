@@ -35,6 +35,8 @@ pub struct CommandHints {
     pub state_file: Option<String>,
     /// True if the user selects resources with `-target` and `-exclude`.
     pub has_targets: bool,
+    /// True if Terragrunt has put the root together, so that a command has to go through it.
+    pub is_in_terragrunt: bool,
 }
 
 impl CommandHints {
@@ -74,7 +76,16 @@ impl CommandHints {
 
     /// Returns the whole command line in double quotes, as a message has it.
     pub fn quote(&self, command: &str) -> String {
-        format!("\"pravo {}\"", self.arguments(command))
+        format!("\"{} {}\"", self.program(), self.arguments(command))
+    }
+
+    /// Returns the words before the arguments.
+    pub fn program(&self) -> &'static str {
+        if self.is_in_terragrunt {
+            "terragrunt run --"
+        } else {
+            "pravo"
+        }
     }
 }
 

@@ -9,6 +9,7 @@ mod tests;
 pub mod text;
 pub mod tokens;
 
+use crate::CommandHints;
 use crate::{Address, Name};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -247,12 +248,22 @@ impl Diagnostic {
         });
     }
 
-    /// Like [`Self::add_command`], with the command after a colon and without quotation marks.
+    /// Like [`Self::add_command`], with the program and the flags that the running command has.
     #[doc(hidden)]
-    pub fn add_bare_command(&mut self, lead: &str, command: String) {
+    pub fn suggest(&mut self, lead: &str, hints: &CommandHints, command: &str) {
         self.push_help(Help {
-            text: format!("{lead}: pravo {command}"),
-            command: Some(command),
+            text: format!("{lead} {}", hints.quote(command)),
+            command: Some(hints.arguments(command)),
+        });
+    }
+
+    /// Like [`Self::suggest`], with the command after a colon and without quotation marks.
+    #[doc(hidden)]
+    pub fn suggest_bare(&mut self, lead: &str, hints: &CommandHints, command: &str) {
+        let arguments = hints.arguments(command);
+        self.push_help(Help {
+            text: format!("{lead}: {} {arguments}", hints.program()),
+            command: Some(arguments),
         });
     }
 

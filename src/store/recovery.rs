@@ -1,14 +1,14 @@
 //! Recovery files: writes that the backend refused are saved beside the specification, and retried
 //! later.
 
-use crate::{Error, ObjectStore, Records, State, Versioned};
+use crate::{Error, ObjectStore, Records, Seal, State, Versioned};
 use pravo_model::hash::sha256_hex;
 use pravo_model::json::{Fields, Writer};
 use pravo_model::record::RevisionMatch;
 use pravo_model::{Address, Record, Revision, Time, TransactionId};
+use serde_json::Value;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -23,6 +23,18 @@ const NAME: (&str, &str) = ("pravo.recovery-", ".json");
 /// The directory below a root that has an empty file for each recovery file that has been dealt
 /// with, named by its digest.
 const RECOVERED: &str = ".pravo/recovered";
+
+/// The field with the signature of the apply, in a file of a sealed state.
+const SIGNATURE: &str = "signature";
+
+/// The kind of command that writes a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// An apply, which has had its approvals. It signs the file of a sealed state.
+    Apply,
+    /// An edit, which the file undoes.
+    Edit,
+}
 
 /// One write that failed.
 #[derive(Clone, Debug, PartialEq)]
@@ -46,6 +58,8 @@ pub struct Recovery {
     pub created: Time,
     /// The writes.
     pub writes: Vec<FailedWrite>,
+    /// The records before those writes, if the bucket of the state is gone.
+    pub records: Vec<Record>,
 }
 
 /// The result of recovering one write.
@@ -66,6 +80,11 @@ impl Recovery {
     /// Returns the name of the file of a run.
     pub fn file_name(txn: &TransactionId) -> String {
         format!("{}{txn}{}", NAME.0, NAME.1)
+    }
+
+    /// Returns the pattern of all such names for git, with those of unfinished files.
+    pub fn pattern() -> String {
+        format!("{}*{}*", NAME.0, NAME.1)
     }
 
     /// Returns the files in a root, sorted. The directories that all users share are searched only
@@ -107,8 +126,38 @@ impl Recovery {
         missing.map(|write| &write.addr).collect()
     }
 
+    /// Returns true if the state has exactly what each write would have put there.
+    pub fn has_landed(&self, records: &Records) -> bool {
+        self.writes.iter().all(|write| {
+            write.effect_on(records.get(&write.addr).map(AsRef::as_ref)) == PutBack::Already
+        })
+    }
+
+    /// Returns the writes that give an empty state all that the file knows.
+    #[must_use]
+    pub fn for_empty_state(self) -> Self {
+        let before = self.records.into_iter();
+        let mut all = BTreeMap::from_iter(before.map(|it| (it.addr.clone(), Some(it))));
+        all.extend(self.writes.into_iter().map(|it| (it.addr, it.record)));
+
+        let writes = all.into_values().flatten().map(|record| FailedWrite {
+            addr: record.addr.clone(),
+            expects: Revision::none(),
+            record: Some(record),
+        });
+        Self {
+            writes: writes.collect(),
+            records: Vec::new(),
+            ..self
+        }
+    }
+
     /// Returns the text of the file. It holds attributes, secrets included.
     pub fn to_text(&self) -> String {
+        self.fields().text()
+    }
+
+    fn fields(&self) -> Writer {
         let writes: Vec<Value> = self.writes.iter().map(FailedWrite::to_value).collect();
         let mut out = Writer::new();
         out.put("format", FORMAT)
@@ -116,15 +165,27 @@ impl Recovery {
             .put("lineage", self.lineage.as_str())
             .put_text("created", &self.created)
             .put("writes", writes);
-        out.text()
+        if !self.records.is_empty() {
+            out.put("records", Vec::from_iter(self.records.iter().map(to_value)));
+        }
+        out
     }
 
     /// Returns the bytes of the file, encrypted if the state is sealed.
-    ///
-    /// # Errors
-    /// Fails if they can't be encrypted.
-    pub fn to_bytes(&self, backend: &dyn ObjectStore) -> std::io::Result<Vec<u8>> {
-        backend.protect(self.to_text().into_bytes())
+    fn to_bytes(&self, backend: &dyn ObjectStore, origin: Origin) -> std::io::Result<Vec<u8>> {
+        let mut out = self.fields();
+        if let Some(seal) = backend.seal().filter(|_| origin == Origin::Apply) {
+            let signed = signed_text(self.to_text().as_bytes()).unwrap_or_default();
+            out.put(SIGNATURE, seal.sign_recovery(&signed.0));
+        }
+        backend.protect(out.text().into_bytes())
+    }
+
+    /// Returns true if a writer of a sealed state has signed the clear text of a file.
+    pub fn is_signed(clear: &[u8], seal: &dyn Seal) -> bool {
+        signed_text(clear).is_some_and(|(text, signature)| {
+            signature.is_some_and(|it| seal.has_signed_recovery(&text, &it))
+        })
     }
 
     /// Writes the file into the root. If that is read-only or its disk is full, the file goes to
@@ -136,27 +197,25 @@ impl Recovery {
         &self,
         root: &Path,
         backend: &dyn ObjectStore,
+        origin: Origin,
     ) -> std::io::Result<PathBuf> {
-        self.save(root, backend).or_else(|error| {
+        let bytes = self.to_bytes(backend, origin)?;
+        self.save(root, &bytes).or_else(|error| {
             let others = other_directories();
-            let saved = others.iter().find_map(|dir| self.save(dir, backend).ok());
+            let saved = others.iter().find_map(|dir| self.save(dir, &bytes).ok());
             saved.ok_or(error)
         })
     }
 
     /// Writes the file into a directory, for its user alone, and replaces one of the same run.
-    ///
-    /// # Errors
-    /// Fails if the directory can't be written.
-    pub fn save(&self, directory: &Path, backend: &dyn ObjectStore) -> std::io::Result<PathBuf> {
+    fn save(&self, directory: &Path, bytes: &[u8]) -> std::io::Result<PathBuf> {
         let path = directory.join(Self::file_name(&self.txn));
         let part = path.with_extension("json.part");
         let mut options = OpenOptions::new();
         // In a shared directory an existing file may belong to somebody else.
         options.write(true).create_new(true).mode(0o600);
-        let bytes = self.to_bytes(backend)?;
         let mut file = options.open(&part)?;
-        let written = file.write_all(&bytes).and_then(|()| file.sync_all());
+        let written = file.write_all(bytes).and_then(|()| file.sync_all());
         if let Err(error) = written.and_then(|()| std::fs::rename(&part, &path)) {
             let _ = std::fs::remove_file(&part);
             return Err(error);
@@ -180,13 +239,28 @@ impl Recovery {
             .iter()
             .map(|raw| FailedWrite::parse(raw.get()))
             .collect();
+        let records: Vec<&RawValue> = fields.optional("records")?.unwrap_or_default();
+        let records = records.iter().map(|it| Record::parse(it.get().as_bytes()));
         Ok(Self {
+            records: records.collect::<Result<_, _>>()?,
             txn: fields.take("txn")?,
             lineage: fields.take("lineage")?,
             created: fields.take("created")?,
             writes: writes?,
         })
     }
+}
+
+fn to_value(record: &Record) -> Value {
+    serde_json::from_str(&record.to_text()).unwrap_or_default()
+}
+
+/// Returns what the signature of a file covers, which is all other fields, and that signature.
+fn signed_text(clear: &[u8]) -> Option<(String, Option<String>)> {
+    let mut fields: BTreeMap<String, Value> = serde_json::from_slice(clear).ok()?;
+    let signature = fields.remove(SIGNATURE);
+    let signature = signature.and_then(|it| Some(it.as_str()?.to_owned()));
+    Some((serde_json::to_string(&fields).ok()?, signature))
 }
 
 /// Returns the directories that take a file if the root does not.
@@ -216,9 +290,7 @@ impl FailedWrite {
         out.put_text("addr", &self.addr)
             .put("expects", expects.value());
         if let Some(record) = &self.record {
-            let record: Map<String, Value> =
-                serde_json::from_str(&record.to_text()).unwrap_or_default();
-            out.put("record", record);
+            out.put("record", to_value(record));
         }
         out.value()
     }

@@ -12,6 +12,12 @@ pub trait Seal: Send + Sync {
     /// Returns the key that signs what this command writes.
     fn signer(&self) -> Option<Signer>;
 
+    /// Signs the text of a recovery file.
+    fn sign_recovery(&self, text: &str) -> String;
+
+    /// Returns true if a present writer or admin has made such a signature.
+    fn has_signed_recovery(&self, text: &str, signature: &str) -> bool;
+
     /// Returns the last known revision of a record, or version of a policy; 0 for none.
     fn revision_seen(&self, key: &str) -> u64;
 

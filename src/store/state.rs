@@ -21,6 +21,7 @@ mod records;
 mod tests;
 mod transactions;
 mod verify;
+mod written;
 
 pub use damage::address_of;
 pub use history::History;
@@ -38,7 +39,6 @@ use meta::{find_meta, make_meta};
 use pravo_model::{ClockAndRng, Meta};
 use std::ops::Deref;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 
 /// The key of the state's metadata.
 pub const META: &str = "meta.json";
@@ -66,8 +66,7 @@ pub struct State {
     writable: bool,
     /// Set once this command has raised the format for records with groups.
     allows_groups: Arc<tokio::sync::OnceCell<()>>,
-    /// The number of records that this command has written or removed.
-    written_records: Arc<AtomicU64>,
+    written: Arc<written::Written>,
 }
 
 impl State {
@@ -83,7 +82,7 @@ impl State {
             meta: meta.map(Arc::new),
             writable: false,
             allows_groups: Arc::default(),
-            written_records: Arc::default(),
+            written: Arc::default(),
         })
     }
 

@@ -2,6 +2,7 @@
 
 mod format;
 mod keys;
+mod recovery;
 mod roles;
 mod rollback;
 mod tampering;

@@ -75,6 +75,36 @@ fn suggested_commands_are_not_written_as_literals() {
     );
 }
 
+/// A command that changes the records of a folder gets its writer from `Changes`, which checks
+/// Terraform's file and publishes it.
+#[test]
+fn only_known_code_gets_a_writer_without_changes() {
+    const SAFE: [&str; 10] = [
+        // The link itself.
+        "kind/folder/link/",
+        "backend/lock_share.rs",
+        // Locks, marks, stored plans and the note of an export, which the file has no place for.
+        "context.rs",
+        "roots/marks.rs",
+        "stored/read.rs",
+        "state/exchange/export.rs",
+        // A run, whose apply and import take `Changes`.
+        "run/",
+        // Roots in CUE.
+        "adopt/records.rs",
+        "state/exchange.rs",
+        "state/recover.rs",
+    ];
+
+    let engine = root().join("src/engine");
+    let callers = files("rs").into_iter().filter_map(|path| {
+        let name = path.strip_prefix(&engine).ok()?.display().to_string();
+        let is_safe = SAFE.iter().any(|it| name.starts_with(it));
+        (!is_safe && text(&path).contains(".writer(")).then_some(name)
+    });
+    none(callers.collect());
+}
+
 #[test]
 fn every_file_has_a_header_and_no_long_line() {
     let mut faults = Vec::new();

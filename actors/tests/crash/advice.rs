@@ -262,7 +262,7 @@ impl<'a> Story<'a> {
             spelling: &Spelling::default(),
             unseal: &Ok,
         };
-        files.check(locker.state(), &loaded)?;
+        files.check(&locker, &loaded)?;
 
         let part = self.saved.as_ref().map(SavedPlanData::rest);
         if let Some(part) = &part {

@@ -7,6 +7,7 @@ use crate::Bucket;
 use crate::blobs::Lease;
 use crate::failure::Failure;
 use crate::s3::JsonCall;
+use crate::service::Tag;
 use crate::service::{Guard, Service};
 use pravo_model::terraform::LockInfo;
 use pravo_store::{Error, Version};
@@ -104,6 +105,30 @@ impl Bucket {
             requests
                 .repeat(&verb, key, |_| requests.release(&place, &id))
                 .await
+        })
+        .await
+    }
+
+    /// Deletes a file of Terraform's. Returns false unless it had this version. A store that
+    /// ignores the condition on deletes gets no mark in its place, which Terraform would take for a
+    /// state.
+    ///
+    /// # Errors
+    /// Fails if the object can't be deleted.
+    pub async fn delete_for_good(&self, key: String, version: Version) -> Result<bool, Error> {
+        self.run(async move |store| {
+            let Some(tag) = Tag::new(version.as_str()) else {
+                return Ok(false);
+            };
+            if store.support().await?.conditional_deletes {
+                return store.delete(&key, tag).await;
+            }
+
+            let found = store.requests.get(&key).await?;
+            if found.is_none_or(|it| it.tag != tag) {
+                return Ok(false);
+            }
+            store.requests.delete(&key, None).await.map(|_| true)
         })
         .await
     }

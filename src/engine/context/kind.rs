@@ -10,7 +10,7 @@ use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
-use pravo_spec::terraform::{Tfstate, Variables};
+use pravo_spec::terraform::{Place, Tfstate, Variables};
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_store::State;
 use pravo_terraform::Installation;
@@ -125,8 +125,8 @@ pub(crate) struct FolderFacts {
     pub(crate) server: OnceLock<Option<CloudWorkspaces>>,
     /// True once a server that the team may have left has failed to answer.
     pub(crate) is_old_server_down: AtomicBool,
-    /// The workspaces that `init` has migrated to another backend.
-    pub(crate) moved_workspaces: OnceLock<Vec<String>>,
+    /// The old places of the workspaces that `init` has migrated to another backend.
+    pub(crate) left_places: OnceLock<Vec<Place>>,
     /// True if OpenTofu would encrypt the state.
     pub(crate) is_encrypted: OnceLock<bool>,
     /// The texts of the state files that were decrypted, by the digests of those files.

@@ -14,11 +14,14 @@ pub(crate) enum StateEdit {
     ImportTfstate,
     Move,
     Push,
+    /// `state recover` with a file that an apply has left.
     Recover,
     Remove,
     ReplaceProvider,
     Taint,
     TakeOver,
+    /// `state recover` with the backup of an edit.
+    Undo,
     Unlock,
     Untaint,
 }
@@ -30,7 +33,7 @@ impl StateEdit {
             Self::ImportTfstate => "state import-tfstate",
             Self::Move => "state mv",
             Self::Push => "state push",
-            Self::Recover => "state recover",
+            Self::Recover | Self::Undo => "state recover",
             Self::Unlock => "state unlock",
             Self::Remove => "state rm",
             Self::ReplaceProvider => "state replace-provider",

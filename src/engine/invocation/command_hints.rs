@@ -1,6 +1,7 @@
 //! Tells the messages of an operation how to write addresses, and the commands that they suggest.
 
 use super::Invocation;
+use crate::platform::git::home_of;
 use crate::project::Project;
 use pravo_model::diagnostic::shell_word;
 use pravo_model::{CommandHints, Spelling};
@@ -21,6 +22,8 @@ impl Invocation {
 
         command_hints.state_file = options.state_file.as_ref().map(|it| flag("-state", it));
         command_hints.has_targets = options.has_targets;
+        command_hints.is_in_terragrunt =
+            self.typed_root.is_none() && home_of(&self.root) != self.root;
 
         let state = &mut command_hints.state;
         state.extend(self.tags.iter().map(|it| flag("-t", it)));

@@ -9,7 +9,7 @@ use crate::kind::folder::link::{Changes, Extent};
 use pravo_actors::{Applied, ApplyOptions, LastCheck, RunError};
 use pravo_model::meta::Publishing;
 use pravo_model::{Address, Mode};
-use pravo_plan::Plan;
+use pravo_plan::{Change, Plan};
 use std::collections::BTreeMap;
 
 impl Run {
@@ -55,6 +55,9 @@ impl Run {
         plan: Plan,
     ) -> Result<Applied, Error> {
         self.finish_moves(changes)?;
+        if !plan.changes.iter().any(Change::destroys) {
+            self.locker.state().keep_records(None);
+        }
         options.last_check = self.last_check(changes, options.later.is_some());
 
         let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
@@ -107,9 +110,11 @@ impl Run {
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
 
         // Terraform's file also has the sensitive marks and the edges of unchanged objects.
-        let publishes = self.folder().is_some_and(|(folder, backend)| {
-            folder.publishing(backend, self.locker.state()) != Publishing::Off
-        });
+        let is_set_back = self.file_behind.as_ref().is_some_and(|it| it.is_set_back);
+        let publishes = !is_set_back
+            && self.folder().is_some_and(|(folder, backend)| {
+                folder.publishing(backend, self.locker.state()) != Publishing::Off
+            });
         let changes_file = publishes
             && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
                 || plan.outputs.to_write().next().is_some());

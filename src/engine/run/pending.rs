@@ -169,7 +169,10 @@ impl<'a> PendingRun<'a> {
             spelling: &self.spelling,
             unseal: &|bytes| storage.unsealed(bytes),
         };
-        let Err(error) = files.check(&self.opened.state, &self.loaded) else {
+        let Err(error) = files.check(
+            &self.context.locker(self.opened.state.clone()),
+            &self.loaded,
+        ) else {
             return Ok(None);
         };
         let purpose = self.options.purpose;

@@ -9,10 +9,8 @@ use pravo_actors::plugins::Source;
 use pravo_model::record::MoveBatch;
 use pravo_model::terraform::{full_source, legacy_name};
 use pravo_model::{Address, Mode, Record, Spelling};
-use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Records, State, Versioned};
 use std::collections::{BTreeSet, HashMap};
-use std::path::Path;
 
 /// The maximum number of addresses in a message.
 const MAX_NAMED: usize = 10;
@@ -38,20 +36,6 @@ pub struct Removal {
     /// True if the records were read from the stored state, and not from a copy in memory.
     are_stored: bool,
     context: ContextGuard,
-}
-
-/// The outcome for one record of a recovery file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Recovered {
-    /// The record was written.
-    Written,
-    /// The state had the record already.
-    AlreadyThere,
-    /// The record has changed since, so it was left alone.
-    Superseded {
-        /// The revision that it has now.
-        revision: u64,
-    },
 }
 
 /// The result of [`StateEditor::replace_provider`].
@@ -212,56 +196,6 @@ impl StateEditor {
         let context = &Context::begin(&self.project);
         let state = context.open_for_edit(StateEdit::Move)?.state;
         prepare_moves(context, &state, from, to).map(addresses_of)
-    }
-
-    /// Writes the records of a recovery file to the state. Returns the result for each.
-    ///
-    /// # Errors
-    /// Fails if the file belongs to another state.
-    pub fn recover(&self, file: &Path) -> Result<Vec<(Address, Recovered)>, Error> {
-        let context = &Context::begin(&self.project);
-        context.admit(StateEdit::Recover)?;
-
-        let shown = file.display();
-        let bytes = std::fs::read(context.root.join(file))
-            .map_err(|error| format!("cannot read {shown}: {error}"))?;
-        let recovery = context
-            .storage
-            .unsealed(bytes.clone())
-            .and_then(|bytes| Recovery::parse(&bytes))
-            .map_err(|problem| format!("{shown} {problem}"))?;
-        let locker = context.writing_locker()?;
-        if locker.state().lineage() != Some(recovery.lineage.as_str()) {
-            return Err(Error::failed(format!(
-                "{shown} was written for another state (lineage {}); run the command in the root whose \
-             apply wrote it",
-                recovery.lineage
-            )));
-        }
-
-        // The apply could not release its locks either, and on another machine they look held.
-        let holder = context.wait(locker.end_locks_of(&recovery.txn))?;
-        if let Some(holder) = holder.filter(|_| context.is_folder()) {
-            context.wait(locker.give_up_entries_of(&holder))?;
-        }
-
-        let outcome = |result| match result {
-            PutBack::Done => Recovered::Written,
-            PutBack::Already => Recovered::AlreadyThere,
-            PutBack::Moved { found } => Recovered::Superseded {
-                revision: found.count,
-            },
-        };
-        let results = context.edit(StateEdit::Recover, |edited| {
-            context.wait(edited.locker()?.recover(&recovery))
-        })?;
-        if let Err(error) = Recovery::note_as_recovered(&context.root, &bytes) {
-            tracing::debug!(%error, "a recovered file could not be noted");
-        }
-        Ok(results
-            .into_iter()
-            .map(|(address, it)| (address, outcome(it)))
-            .collect())
     }
 
     /// Marks a record as tainted, so that the next apply replaces its object.

@@ -315,12 +315,20 @@ impl Storage {
             .find(|lock| locker.lease_status(lock) != LeaseStatus::Stale))
     }
 
-    /// Fails if an apply holds a lock. `after_kill` is the command that helps if it was cut off.
+    /// Fails if an apply holds a lock. `after_kill` is the command that helps if it is known to
+    /// have been cut off.
     pub(crate) fn refuse_during_apply(&self, state: &State, after_kill: &str) -> Result<(), Error> {
-        if let Some(lock) = self.locks_of_applies(state)?.next() {
+        let locker = self.locker(state.clone());
+        let is_stale = |lock: &Lock| locker.lease_status(lock) == LeaseStatus::Stale;
+        if let Some(lock) = self.locks_of_applies(state)?.min_by_key(is_stale) {
+            let command = if is_stale(&lock) {
+                after_kill.to_owned()
+            } else {
+                format!("force-unlock {}", lock.id())
+            };
             let advice = format!(
                 "wait for that apply, or run {} if it was cut off",
-                self.command(after_kill)
+                self.command(&command)
             );
             return Err(Error::locked_with_help(
                 lock.refusal(&self.spelling()),

@@ -12,6 +12,17 @@ pub(crate) enum TfstateStatus {
     New(Box<TfstateContents>),
 }
 
+impl TfstateStatus {
+    /// Returns the digest of the file, unless it is missing.
+    pub(crate) fn digest(&self) -> Option<&str> {
+        match self {
+            Self::Known(digest) => Some(digest),
+            Self::Missing => None,
+            Self::New(file) => Some(&file.version.sha256),
+        }
+    }
+}
+
 /// A comparison that the search for the dialect has made, and that a plan need not repeat.
 pub(crate) struct EarlyComparison {
     pub(crate) place: String,
@@ -27,6 +38,7 @@ pub(crate) struct FileBehind {
     /// The name of the state.
     pub(crate) state: String,
     pub(crate) is_missing: bool,
-    /// True if this checkout has had a newer file. Otherwise it may have got only pravo's state.
+    /// True if this checkout has had a newer file, or is a copy. Otherwise it may have got only
+    /// pravo's state.
     pub(crate) is_set_back: bool,
 }

@@ -70,6 +70,12 @@ pub struct TfstateSync {
     /// True if a missing file is expected, as after a migration.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     may_lack_file: bool,
+    /// True if pravo had written a version before the last import.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_written_before: bool,
+    /// The path of a local file in its git repository, when pravo has last published it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    path_in_repository: Option<String>,
 }
 
 /// The versions of Terraform's state file that pravo has written.
@@ -142,7 +148,16 @@ impl TfstateSync {
 
     /// Returns true if the state is to publish unasked, and has yet to find out if it may.
     pub fn is_on_trial(&self) -> bool {
-        self.publishes_by_default && !self.has_written()
+        self.publishes_by_default && !self.has_ever_written()
+    }
+
+    fn has_ever_written(&self) -> bool {
+        self.has_written_before || self.has_written()
+    }
+
+    /// Returns the path at which pravo has last published a local file, in its git repository.
+    pub fn path_in_repository(&self) -> Option<&str> {
+        self.path_in_repository.as_deref()
     }
 }
 

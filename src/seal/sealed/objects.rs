@@ -200,6 +200,16 @@ impl Seal for Sealed {
         self.member(&self.access.identity.key()).map(Signer::from)
     }
 
+    fn sign_recovery(&self, text: &str) -> String {
+        self.access.identity.sign("recovery", &[text.as_bytes()])
+    }
+
+    fn has_signed_recovery(&self, text: &str, signature: &str) -> bool {
+        let listed = self.access.readers.0.iter();
+        let mut members = listed.filter_map(|it| self.member(&it.key));
+        members.any(|it| it.role >= Role::Writer && it.has_signed("recovery", text, signature))
+    }
+
     fn revision_seen(&self, key: &str) -> u64 {
         let record = self.seen_before(key).map(|known| known.revision);
         record.unwrap_or_else(|| self.news().policies.version(key))

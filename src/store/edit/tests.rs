@@ -277,6 +277,7 @@ async fn what_a_failing_state_did_not_take_is_put_back_where_it_fits() {
         }),
     };
     let recovery = Recovery {
+        records: Vec::new(),
         txn: TransactionId::parse("T1").unwrap(),
         lineage: fixture.state().lineage().unwrap().to_owned(),
         created: TestClock::new().now(),

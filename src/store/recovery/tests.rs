@@ -21,6 +21,7 @@ fn recovery() -> Recovery {
         record,
     };
     Recovery {
+        records: Vec::new(),
         txn: TransactionId::parse("T1").unwrap(),
         lineage: "l".into(),
         created: TestClock::new().now(),
@@ -36,7 +37,7 @@ fn recovery() -> Recovery {
 fn the_file_is_private_and_reads_back() {
     let directory = tempfile::tempdir().unwrap();
     let path = recovery()
-        .save(directory.path(), &crate::MemoryStore::new())
+        .save_anywhere(directory.path(), &crate::MemoryStore::new(), Origin::Apply)
         .unwrap();
     assert_eq!(path.file_name().unwrap(), "pravo.recovery-T1.json");
     assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
@@ -45,12 +46,12 @@ fn the_file_is_private_and_reads_back() {
         recovery()
     );
     recovery()
-        .save(directory.path(), &crate::MemoryStore::new())
+        .save_anywhere(directory.path(), &crate::MemoryStore::new(), Origin::Apply)
         .unwrap();
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
     assert!(
         recovery()
-            .save(&directory.path().join("none"), &crate::MemoryStore::new())
+            .save(&directory.path().join("none"), b"{}")
             .is_err()
     );
 }

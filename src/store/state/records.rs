@@ -5,7 +5,6 @@ use crate::{Error, IndexedRecords, ListedObject, Object, Version, WriteOutcome};
 use pravo_model::{Address, Record, name};
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use tokio::task::JoinSet;
 
 /// All records of a state, by address. A record is large, so it is shared and not moved around.
@@ -226,7 +225,7 @@ impl State {
 
         match self.put(&key, record.to_text(), expected).await? {
             WriteOutcome::Done(version) => {
-                self.written_records.fetch_add(1, Ordering::Relaxed);
+                self.written.note(&record.addr, Some((record, &version)));
                 Ok(version)
             }
             WriteOutcome::Refused => {
@@ -245,16 +244,10 @@ impl State {
     pub async fn delete_record(&self, addr: &Address, expected: &Version) -> Result<(), Error> {
         let key = record_key(addr);
         if self.delete(&key, expected).await? {
-            self.written_records.fetch_add(1, Ordering::Relaxed);
+            self.written.note(addr, None);
             return Ok(());
         }
         Err(self.conflict(&key))
-    }
-
-    /// Returns the number of records that were written or removed through this state and its
-    /// clones.
-    pub fn written_records(&self) -> u64 {
-        self.written_records.load(Ordering::Relaxed)
     }
 
     /// Builds the error for an object that another command wrote in the meantime.

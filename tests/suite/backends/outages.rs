@@ -3,6 +3,7 @@
 use crate::support::bucket::served;
 use crate::support::commands::{APPLY, ended};
 use crate::support::estate::Estate;
+use crate::support::things::edit;
 use crate::support::world::{has, wait_until};
 use pravo_test_bucket::{Fault, Server};
 use rustix::process::{Pid, Signal, kill_process};
@@ -51,6 +52,7 @@ fn assert_recovers(estate: &Estate, server: &Server) {
     estate.ends(0, advised.lines().next().unwrap());
     estate.apply();
     assert_eq!(estate.deeds(), ["create a"]);
+    assert_eq!(recovery_files(estate), [""; 0]);
 }
 
 #[test]
@@ -95,10 +97,12 @@ fn after_expired_keys_the_file_is_needed_once() {
     let (estate, server) = served(&[], "a: T");
     fail_from_record(&server, Fault::Refuse(400, "ExpiredToken"), Duration::MAX);
     has(&estate.ends(1, APPLY), "renew them");
+    estate.world.shell("mkdir kept; cp pravo.recovery-* kept");
     assert_recovers(&estate, &server);
 
-    // The file is still there, and fits the state again.
+    // A job that gets the file from an artifact has it again, and it fits the state once more.
     estate.ends(0, "destroy -auto-approve");
+    estate.world.shell("mv kept/* .");
     estate.apply();
     assert_eq!(recovery_files(&estate).len(), 1);
 }
@@ -109,4 +113,48 @@ fn a_recovery_file_that_cannot_be_read_stops_an_apply() {
     estate.world.write("pravo.recovery-1.json", "{");
     has(&estate.ends(1, APPLY), "if it is not needed, remove it");
     assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn a_second_job_waits_for_a_slow_write_and_git_ignores_its_file() {
+    let (estate, server) = served(&[], "a: T");
+    estate.world.shell("mkdir .git");
+    server.fail(|request| {
+        (request.method == "PUT" && request.key == "resources/a.json").then_some(DOWN)
+    });
+    let first = estate.start(APPLY);
+    wait_until(|| !recovery_files(&estate).is_empty());
+    has(
+        &estate.world.read(".git/info/exclude"),
+        "\npravo.recovery-*.json*\n",
+    );
+
+    has(&estate.ends(4, APPLY), "a running apply has yet to record");
+    let second = estate.start(&format!("{APPLY} -lock-timeout=2m"));
+    server.store().faults = None;
+    for (code, printed) in [ended(first), ended(second)] {
+        assert_eq!(code, 0, "{printed}");
+    }
+    assert_eq!(estate.deeds(), ["create a"]);
+}
+
+#[test]
+fn an_apply_that_deletes_its_own_bucket_leaves_all_other_records() {
+    let (estate, server) = served(&[], "bucket: T; kept: T");
+    estate.apply();
+    edit(&estate, "kept: T");
+    let mut is_gone = false;
+    server.fail(move |request| {
+        is_gone |= request.method != "GET" && request.key == "resources/bucket.json";
+        is_gone.then_some(Fault::Refuse(404, "NoSuchBucket"))
+    });
+
+    let printed = estate.ends(1, APPLY);
+    let (_, advised) = printed
+        .split_once("new backend or state, and run: pravo ")
+        .unwrap();
+    estate.world.shell("rm state.cue");
+    estate.ends(0, advised.lines().next().unwrap());
+    assert_eq!(estate.ends(0, "state list"), "kept\n");
+    estate.ends(0, "plan -detailed-exitcode");
 }

@@ -214,3 +214,35 @@ fn a_stack_is_applied_edited_and_destroyed() {
     );
     assert!(!exists("two"));
 }
+
+#[test]
+fn advice_in_the_cache_of_a_unit_works_in_the_order_that_terragrunt_gives_its_words() {
+    let world = World::new("terragrunt-advice");
+    let backend = format!(
+        "terraform {{\nbackend \"local\" {{ path = {:?} }}\n}}\n",
+        world.dir.join("terraform.tfstate")
+    );
+    world.write(
+        ".terragrunt-cache/a/main.tf",
+        backend + "resource \"terraform_data\" \"db\" {}",
+    );
+    let run = |code, line: &str| {
+        let mut command = world.command("pravo");
+        command.current_dir(world.dir.join(".terragrunt-cache/a"));
+        let output = command.args(line.split(' ')).output().unwrap();
+        let printed = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{line}: {printed}");
+        printed
+    };
+    run(0, "apply -auto-approve");
+
+    // The note of the file outlasts the cache.
+    world.shell("rm -rf terraform.tfstate .terragrunt-cache/a/.pravo");
+    let refusal = run(1, "destroy -auto-approve");
+    has(
+        &refusal,
+        "\"terragrunt run -- state import-tfstate -prefer=pravo\"",
+    );
+    run(0, "state -prefer=pravo import-tfstate");
+    run(0, "destroy -auto-approve");
+}

@@ -47,7 +47,13 @@ pub(super) fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
             };
             Word::Flag(word, value)
         };
-        words.push(next);
+
+        // Terragrunt puts the flags of a subcommand that it does not know in front of it.
+        let parent = words.iter().rposition(|it| matches!(it, Word::Command(_)));
+        match parent.filter(|_| matches!(next, Word::Command(_))) {
+            Some(parent) => words.insert(parent + 1, next),
+            None => words.push(next),
+        }
     }
     words
 }

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_model::{Address, Record, Revision, TransactionId};
-use pravo_store::recovery::{FailedWrite, Recovery};
+use pravo_store::recovery::{FailedWrite, Origin, Recovery};
 use pravo_store::{Records, State, Versioned};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -49,6 +49,7 @@ impl Backup<'_> {
             lineage: self.state.lineage().unwrap_or_default().to_owned(),
             created: context.now(),
             writes,
+            records: Vec::new(),
         };
         let file = self
             .save(&recovery)
@@ -95,7 +96,7 @@ impl Backup<'_> {
         if write(&root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644).is_ok() {
             fs::create_dir_all(root.join(DIRECTORY))?;
         }
-        recovery.save_anywhere(&root.join(DIRECTORY), &**self.state.objects())
+        recovery.save_anywhere(&root.join(DIRECTORY), &**self.state.objects(), Origin::Edit)
     }
 }
 

@@ -22,7 +22,6 @@ use pravo_spec::{Settings, modules};
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, RemoteModule, Requirement};
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 /// The needs of some modules, by the source of each provider.
 type Requirements = BTreeMap<String, Requirement>;
@@ -43,16 +42,12 @@ impl Project {
 /// Writes Terraform's file at the new place of each workspace that an `init` has migrated. That
 /// needs the modules and the providers, so it comes last.
 pub(crate) fn publish_moved(project: &Project, of_init: &Context) {
-    for workspace in of_init
-        .folder_facts
-        .moved_workspaces
-        .get()
-        .into_iter()
-        .flatten()
-    {
+    for old in of_init.folder_facts.left_places.get().into_iter().flatten() {
+        let workspace = &old.workspace;
         let context = &super::workspace::begin_in(project, workspace);
-        if let Err(error) = context.catch_up(Duration::ZERO) {
-            let summary = format!("the new place has no state file of the workspace {workspace}");
+        if let Err(error) = Folder::of(context).finish_migration(old) {
+            let summary =
+                format!("the new place has no current state file of the workspace {workspace}");
             context.warn_of_errors(&summary, error.diagnostics());
         }
     }
@@ -68,7 +63,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     let root = Folder::of(context).read_root()?;
     context.storage.uncover_readers_file();
     let moved = super::switch::initialise(context, &root, arguments)?;
-    context.folder_facts.moved_workspaces.get_or_init(|| moved);
+    context.folder_facts.left_places.get_or_init(|| moved);
 
     // The commands that need the state report its errors.
     if local_settings(context).is_some() {

@@ -7,6 +7,7 @@
 //! `decide.rs` has the rules as functions without effects, and the sync record in the state's
 //! metadata has the facts that they go by.
 
+mod by_hand;
 mod changes;
 pub(crate) mod compare;
 mod contents;
@@ -23,6 +24,7 @@ mod shelter;
 pub(crate) mod stored_file;
 pub(crate) mod take_over;
 
+pub use by_hand::Prefer;
 pub(crate) use changes::{Changes, Extent};
 pub(crate) use contents::{ExportContents, pulled_version, records_for_file};
 pub(super) use migration::{Migration, Source};
@@ -33,12 +35,14 @@ use crate::backend::lock_share::TfstateLockShare;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::tfstate::TfstateStatus;
-use compare::{compare, needs_file};
+use crate::tfstate::{FileBehind, TfstateStatus};
+use compare::{compare, needs_file, read_text};
 use pravo_actors::codes;
+use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
+use std::cell::Cell;
 use take_over::{name_of, sync_of};
 
 /// The link of one stored state, for the time in which a command writes it.
@@ -52,6 +56,8 @@ struct TfstateLink {
     share: Option<TfstateLockShare>,
     /// True once the sync record says that the records are ahead of the file.
     is_ahead: bool,
+    /// True once a local file has been copied to its backup, which a command does only once.
+    has_backup: Cell<bool>,
 }
 
 impl TfstateLink {
@@ -63,6 +69,7 @@ impl TfstateLink {
             publishing: folder.publishing(backend, state),
             share: None,
             is_ahead: false,
+            has_backup: Cell::new(false),
         }
     }
 
@@ -78,6 +85,12 @@ impl TfstateLink {
 
     /// Gets ready for a write. It can be repeated, and then makes sure that all still holds.
     fn begin(&mut self, extent: Extent, cancel: &CancelToken) -> Result<(), Error> {
+        if extent != Extent::Notes
+            && let Some(behind) = self.file_set_back()?
+        {
+            return Err(Error::Failed(vec![self.folder().set_back(&behind)]));
+        }
+
         match extent {
             Extent::Notes => self.note_place(),
             Extent::Records => self.get_ahead(cancel),
@@ -85,6 +98,27 @@ impl TfstateLink {
                 self.keep_terraform_out(cancel)
             }
             Extent::Copy => Ok(()),
+        }
+    }
+
+    /// Returns a local file that was deleted or put back before this command began to write, unless
+    /// the state has nothing to lose. Publishing would hide that from the next command.
+    fn file_set_back(&self) -> Result<Option<FileBehind>, Error> {
+        let is_guarded = self.publishing == Publishing::OnDisk && !self.is_ahead;
+        let Some((place, sync)) = self
+            .place()
+            .zip(sync_of(&self.state))
+            .filter(|_| is_guarded)
+        else {
+            return Ok(None);
+        };
+
+        let folder = self.folder();
+        let digest = read_text(&folder, place, sync)?.map(|it| sha256_hex(it.as_bytes()));
+        let behind = folder.look_at_local_file(place, &self.state, digest.as_deref())?;
+        match behind.filter(|it| it.is_set_back) {
+            Some(behind) if folder.storage.has_records(&self.state)? => Ok(Some(behind)),
+            _ => Ok(None),
         }
     }
 

@@ -32,13 +32,13 @@ struct Switch<'a> {
     after: InitRecord,
 }
 
-/// Records the settings and the place of the backend. Returns the workspaces that have moved to
-/// another one.
+/// Records the settings and the place of the backend. Returns the old places of the workspaces
+/// that have moved to another one.
 pub(super) fn initialise(
     context: &Context,
     root: &Configuration,
     options: &InitOptions,
-) -> Result<Vec<String>, Error> {
+) -> Result<Vec<Place>, Error> {
     let mut moved = Vec::new();
     let change = options.backend_change;
     InitRecord::note_init(context);
@@ -152,7 +152,7 @@ impl Switch<'_> {
     }
 
     /// Takes the states of all workspaces along. Each step can be repeated after a failure.
-    fn migrate(&mut self, old: &Place) -> Result<Vec<String>, Error> {
+    fn migrate(&mut self, old: &Place) -> Result<Vec<Place>, Error> {
         let mut workspaces = BTreeSet::from(["default".to_owned(), old.workspace.clone()]);
         if let Some(tfstate) = &old.tfstate {
             workspaces.extend(in_backend(self.context, tfstate)?);
@@ -176,7 +176,7 @@ impl Switch<'_> {
         let mut moved = Vec::new();
         for migration in migrations.into_values() {
             if !migration.old.has_same_backend(&migration.backend.place) {
-                moved.push(migration.old.workspace.clone());
+                moved.push(migration.old.clone());
             }
             Folder::of(self.context).migrate(migration)?;
         }

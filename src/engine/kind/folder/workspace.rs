@@ -173,7 +173,9 @@ impl Workspaces {
 
         if let Some((place, file)) = file {
             file.delete(context, place)?;
-            Folder::of(context).forget_local_file(place);
+        }
+        if let Some(backend) = &settings.backend {
+            Folder::of(context).forget_local_file(backend);
         }
         let objects = state.objects();
         let mut keys = Vec::new();

@@ -27,6 +27,8 @@ pub struct Confirmation<'a> {
     pub idle_at: Option<&'a TransactionId>,
     /// True if each checkout may have a file of its own, so that earlier versions stay known.
     pub is_in_each_checkout: bool,
+    /// The path of a local file in its git repository, if the state lies beside it.
+    pub path_in_repository: Option<&'a str>,
 }
 
 /// The place of the state, and how it publishes.
@@ -71,6 +73,7 @@ impl TfstateSync {
     /// state, it may be overwritten.
     pub fn migrate(&mut self, default: Publishing, left_over: Option<&TfstateVersion>) {
         self.may_lack_file = true;
+        self.path_in_repository = None;
         let is_asked = self.publishes && !self.publishes_by_default;
         if !is_asked && (default == Publishing::OnDisk || self.publishes_by_default) {
             self.publish_unasked(default);
@@ -96,6 +99,7 @@ impl TfstateSync {
     /// until that has finished, so an import that is killed is done again.
     pub fn begin_import(&mut self, dialect: Option<Dialect>) {
         *self = Self {
+            has_written_before: self.has_ever_written(),
             workspace: std::mem::take(&mut self.workspace),
             place: self.place.take(),
             publishes: self.publishes,
@@ -139,6 +143,7 @@ impl TfstateSync {
     ) {
         self.tfstate = Some(file.clone());
         self.imported_by = None;
+        self.path_in_repository = None;
         self.may_lack_file = is_from_elsewhere;
         if let Some(published) = &mut self.published {
             published.digests.clear();
@@ -155,6 +160,8 @@ impl TfstateSync {
         *self = Self {
             place: self.place.take().or_else(|| copy.place.clone()),
             dialect: copy.dialect,
+            has_written_before: before.into_iter().chain([copy]).any(Self::has_ever_written),
+            path_in_repository: None,
             ..publisher.unwrap_or(copy).clone()
         };
         self.begin_changes(None);
@@ -228,6 +235,7 @@ impl TfstateSync {
         let published = self.published.get_or_insert_default();
         published.covered = published.covered.max(confirmation.begun);
         self.may_lack_file = confirmation.is_in_each_checkout;
+        self.path_in_repository = confirmation.path_in_repository.map(str::to_owned);
 
         let is_undisturbed =
             !published.is_outdated && self.highest_serial == Some(confirmation.begun);

@@ -132,6 +132,15 @@ impl Tfstate {
         self.state_named_after(&Vec::from_iter(names).join("/"))
     }
 
+    /// Returns true for the file that a folder without a backend has in this workspace.
+    pub fn is_default_file(&self) -> bool {
+        let default = match &self.workspace {
+            Some(name) => format!("{DEFAULT_FILE}.d/{name}/{DEFAULT_FILE}"),
+            None => DEFAULT_FILE.to_owned(),
+        };
+        self.is_local() && self.path == default
+    }
+
     /// Returns true if objects can be listed below its key.
     pub fn has_plain_name(&self) -> bool {
         is_prefix(&self.path)

@@ -74,7 +74,7 @@ impl Context {
         let Some(backend) = settings.backend.filter(|it| !it.is_bypassed) else {
             return Ok(());
         };
-        TfstateLink::new(folder, &backend, &self.storage.open(&settings.state)?).end(timeout)
+        TfstateLink::new(folder, &backend, &self.storage.open(&settings.state)?).end(false, timeout)
     }
 
     /// Takes Terraform's lock in the place of the jobs that have left it, publishes their work, and
@@ -222,7 +222,7 @@ fn finish<T>(
         return result;
     }
 
-    let Err(failure) = link.end(timeout) else {
+    let Err(failure) = link.end(result.is_err(), timeout) else {
         return result;
     };
     if result.is_err() {

@@ -1,21 +1,21 @@
 //! Compares Terraform's state file with pravo's state. The file is either the last version that
 //! pravo has seen, a new one, or missing.
 
+use super::decide::{self, Difference};
 use super::stored_file::read_tfstate;
 use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
+use crate::tfstate::{ConfirmedRecords, TfstateContents, version_of};
 pub(crate) use crate::tfstate::{EarlyComparison, TfstateStatus};
-use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
-use pravo_model::{CommandHints, Diagnostic, Mode};
+use pravo_model::{CommandHints, Diagnostic};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_store::Records;
+use pravo_store::State;
 use pravo_terraform::Encrypted;
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
@@ -193,28 +193,31 @@ pub(crate) fn missing(place: &Tfstate, command_hints: &CommandHints) -> Diagnost
     ))
 }
 
-/// Returns the error for a file that has changed and can't be imported automatically, with what
-/// differs.
+/// Returns a line for each resource that an import of a file would lose or bring back.
+pub(super) fn losses(
+    context: &Context,
+    file: &TfstateContents,
+    state: &State,
+) -> Result<Vec<String>, Error> {
+    let confirmed = ConfirmedRecords::of(&context.wait(state.records())?).records;
+    let losses = decide::losses(file.records.values(), &confirmed);
+    let lines = losses.into_iter().map(|(record, difference)| {
+        let how = match difference {
+            Difference::OnlyInFile => "is only in the file",
+            Difference::OnlyInRecords => "is only in pravo's state",
+            Difference::OtherValues => "has other values in the two",
+        };
+        format!("{} {how}", record.terraform_address())
+    });
+    Ok(lines.collect())
+}
+
+/// Returns the error for a file that has changed and can't be imported automatically.
 pub(super) fn conflict(
     name: &str,
-    file: &TfstateContents,
-    records: &Records,
+    differences: &[String],
     command_hints: &CommandHints,
 ) -> Diagnostic {
-    let addresses = BTreeSet::from_iter(file.records.keys().chain(records.keys()));
-    let differences = Vec::from_iter(addresses.into_iter().filter_map(|address| {
-        let (record, difference) = match (file.records.get(address), records.get(address)) {
-            (Some(theirs), Some(ours)) if theirs.attributes.value() == ours.attributes.value() => {
-                return None;
-            }
-            (Some(theirs), Some(_)) => (theirs, "has other values in the two"),
-            (Some(theirs), None) => (theirs, "is only in the file"),
-            (None, ours) => (&ours?.value, "is only in pravo's state"),
-        };
-        (record.mode == Mode::Managed)
-            .then(|| format!("{} {difference}", record.terraform_address()))
-    }));
-
     let mut error = Diagnostic::error(format!(
         "{name} has changed, and importing it would replace what pravo has recorded"
     ));

@@ -2,7 +2,8 @@
 //!
 //! The state alone can't tell. A pipeline may hand on only `pravo.state`, so a missing file is no
 //! conflict by itself. But a new environment often begins as a copy of a folder without that file,
-//! and would destroy the first one. So each checkout notes in `.pravo` what it has last seen.
+//! and would destroy the first one. So a note beside the file says what was last seen there.
+//! A copy may lack that note too, so the state also knows the path of its file in git.
 
 use super::compare::read_text;
 use super::decide::{self, Age, LocalFile};
@@ -10,15 +11,17 @@ use super::take_over::sync_of;
 use crate::error::Error;
 use crate::invocation::write;
 use crate::kind::folder::Folder;
+use crate::platform::git::checkout_of;
 use crate::tfstate::{FileBehind, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Diagnostic, json};
 use pravo_plan::{Action, Change, Plan};
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
 use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
 
 const DIRECTORY: &str = ".pravo/tfstate";
 
@@ -53,6 +56,10 @@ impl Folder<'_> {
             serial: version.as_ref().map(|it| it.serial),
             seen_here: seen.map(|it| it.serial),
             newest: sync.last_serial(),
+            has_other_path: sync.path_in_repository().is_some_and(|before| {
+                self.path_in_repository(place)
+                    .is_some_and(|now| now != before)
+            }),
         });
         if let Some(version) = version.as_ref().filter(|_| age == Age::Current) {
             self.note_local_file(place, state, version);
@@ -74,19 +81,45 @@ impl Folder<'_> {
         };
 
         // Without an `init`, nothing has told git to ignore these files yet.
-        let ignore = self.root.join(DIRECTORY).join(".gitignore");
-        let written = write(&ignore, b"*\n", 0o644).and_then(|()| {
-            let path = self.root.join(path_of(place));
-            write(&path, json::pretty(&seen).as_bytes(), 0o644)
-        });
+        let [path, _] = self.notes_of(place);
+        let written = write(&path.with_file_name(".gitignore"), b"*\n", 0o644)
+            .and_then(|()| write(&path, json::pretty(&seen).as_bytes(), 0o644));
         if let Err(error) = written {
             tracing::warn!(%error, "this checkout will not notice if {place} is put back");
         }
     }
 
-    /// Removes the note of a file that is deleted on purpose.
-    pub(crate) fn forget_local_file(&self, place: &Tfstate) {
-        std::fs::remove_file(self.root.join(path_of(place))).ok();
+    /// Removes the note of a file that was deleted or put back on purpose.
+    pub(crate) fn forget_local_file(&self, backend: &Backend) {
+        let place = backend.place.tfstate.as_ref().filter(|it| it.is_local());
+        for path in place.into_iter().flat_map(|it| self.notes_of(it)) {
+            std::fs::remove_file(&path).ok();
+
+            // The directory of a workspace can be deleted only if it is empty.
+            let directory = path.with_file_name("");
+            if std::fs::read_dir(&directory).is_ok_and(|all| all.count() == 1) {
+                std::fs::remove_file(directory.join(".gitignore")).ok();
+                std::fs::remove_dir(&directory).ok();
+                directory.parent().map(std::fs::remove_dir);
+            }
+        }
+    }
+
+    /// Returns the error for a write to a state whose file was set back.
+    pub(crate) fn set_back(&self, behind: &FileBehind) -> Diagnostic {
+        let summary = format!(
+            "{}; pravo changes nothing until you choose a side",
+            behind.describe()
+        );
+        Diagnostic::error(summary).with_help(self.ways_out(behind))
+    }
+
+    /// Returns the path of a local file in the git repository around it.
+    pub(super) fn path_in_repository(&self, place: &Tfstate) -> Option<String> {
+        let path = self.provider_dir.join(&place.path);
+        let directory = path.parent()?.canonicalize().ok()?;
+        let inside = directory.strip_prefix(checkout_of(&directory)?).ok()?;
+        Some(inside.join(path.file_name()?).to_str()?.to_owned())
     }
 
     /// Fails if a plan creates or destroys anything although the file was set back. Otherwise it
@@ -103,11 +136,7 @@ impl Folder<'_> {
             .any(|it| matches!(it.action, Action::Create | Action::Replace));
 
         if behind.is_set_back && (destroys || creates) {
-            let error = Diagnostic::error(format!(
-                "{}; pravo creates and destroys nothing until you choose a side",
-                behind.describe()
-            ));
-            return Err(Error::Failed(vec![error.with_help(self.ways_out(behind))]));
+            return Err(Error::Failed(vec![self.set_back(behind)]));
         }
         if !behind.is_set_back && destroys {
             let FileBehind { file, state, .. } = behind;
@@ -124,7 +153,7 @@ impl Folder<'_> {
     pub(super) fn warn_of_local_file(&self, behind: &FileBehind) {
         if behind.is_set_back {
             self.warn_once(format!(
-                "{}, which the next apply would write to it; {}",
+                "{}, so pravo will change nothing; {}",
                 behind.describe(),
                 self.ways_out(behind)
             ));
@@ -145,7 +174,14 @@ impl Folder<'_> {
     }
 
     fn last_seen(&self, place: &Tfstate, state: &State) -> Result<Option<LastSeen>, Error> {
-        let path = path_of(place);
+        let Some(path) = self.notes_of(place).into_iter().find(|it| it.exists()) else {
+            return Ok(None);
+        };
+        let path = path
+            .strip_prefix(&self.root)
+            .unwrap_or(&path)
+            .display()
+            .to_string();
         let Some(bytes) = self.read_optional(&path)? else {
             return Ok(None);
         };
@@ -153,6 +189,18 @@ impl Folder<'_> {
         let seen: LastSeen =
             serde_json::from_slice(&bytes).map_err(|_| format!("{path} is damaged; delete it"))?;
         Ok(Some(seen).filter(|it| it.state == identity_of(state)))
+    }
+
+    /// Returns the path of the note beside a file, and the one in the root that earlier releases
+    /// wrote.
+    fn notes_of(&self, place: &Tfstate) -> [PathBuf; 2] {
+        let note = |name: &[u8]| format!("{DIRECTORY}/{}.json", sha256_hex(name));
+        let file = self.root.join(&place.path);
+        let name = file.file_name().unwrap_or_default().as_encoded_bytes();
+        [
+            file.with_file_name("").join(note(name)),
+            self.root.join(note(place.path.as_bytes())),
+        ]
     }
 }
 
@@ -171,8 +219,4 @@ fn identity_of(state: &State) -> (String, String) {
     let imported = sync_of(state).map_or("", TfstateSync::imported_digest);
     let lineage = state.lineage().unwrap_or_default();
     (lineage.to_owned(), imported.to_owned())
-}
-
-fn path_of(place: &Tfstate) -> String {
-    format!("{DIRECTORY}/{}.json", sha256_hex(place.path.as_bytes()))
 }

@@ -1,16 +1,20 @@
 //! Takes a folder's state to another backend or location, for `init -migrate-state`.
 
+use super::compare::{conflict, read_if_changed};
 use super::stored_file::StoredFile;
 use super::take_over::{last_version, sync_of};
+use crate::backend::local_file;
 use crate::error::Error;
+use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
 use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::StateLocation;
 use pravo_model::meta::TfstateSync;
-use pravo_model::terraform::TfstateVersion;
+use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_spec::terraform::{Backend, Place};
 use pravo_store::{Overwrite, State};
 use std::collections::HashMap;
+use std::time::Duration;
 
 /// The way of one workspace's records to a new place.
 pub(crate) struct Migration {
@@ -38,6 +42,12 @@ impl Folder<'_> {
         } = migration;
         self.require_named_state(&backend)?;
 
+        let newer = match &source {
+            Source::State(location) if !old.has_same_backend(&backend.place) => {
+                self.newer_file(&old, location)?
+            }
+            _ => None,
+        };
         match source {
             Source::State(location) if location.full_name() == target.full_name() => {}
             Source::State(location) => {
@@ -71,7 +81,13 @@ impl Folder<'_> {
             }
         }
 
-        self.shelter_state(&backend);
+        if let Some(mut file) = newer {
+            let locker = self.storage.writer(self.storage.open(&target)?)?;
+            file.add_edges(&HashMap::new());
+            file.keep_protections(&self.wait(locker.state().records())?);
+            self.wait(locker.import_tfstate(file.contents(), |_| true))?;
+        }
+
         let stored = self.storage.open_as_stored(&target)?;
         let has_changes = sync_of(&stored).is_some_and(TfstateSync::has_changes);
         self.point_to(&backend, &target, self.asks_to_publish(), has_changes)?;
@@ -82,7 +98,73 @@ impl Folder<'_> {
             if !old.has_same_backend(&backend.place) {
                 sync.migrate(default, left_over.as_ref());
             }
-        })
+        })?;
+
+        let bound = self.storage.open_as_stored(&target)?;
+        self.shelter_state(&backend, self.publishing(&backend, &bound));
+        Ok(())
+    }
+
+    /// Returns the file at the old place if Terraform has changed it since pravo has last looked.
+    /// The new place would lack those changes.
+    fn newer_file(
+        &self,
+        old: &Place,
+        location: &StateLocation,
+    ) -> Result<Option<TfstateContents>, Error> {
+        let state = self.storage.open(location)?;
+        let Some((place, sync)) = old.tfstate.as_ref().zip(sync_of(&state)) else {
+            return Ok(None);
+        };
+        let Some(file) = read_if_changed(self, place, sync)? else {
+            return Ok(None);
+        };
+
+        let follows = sync.is_superseded_by(&file.version);
+        match self.obstacle_to_import(&file, follows, &state)? {
+            None => Ok(Some(file)),
+            Some(losses) => {
+                let error = conflict(&place.to_string(), &losses, &self.command_hints());
+                let help = "do that with the old backend in the configuration, and then migrate";
+                Err(Error::Failed(vec![error.with_help(help)]))
+            }
+        }
+    }
+
+    /// Publishes a state at the place that it has moved to. Then it empties a file that Terraform
+    /// would take for a state that has yet to be moved, as Terraform's own migration does.
+    pub(crate) fn finish_migration(&self, old: &Place) -> Result<(), Error> {
+        // Terraform may have moved its own file first, which is imported here.
+        let settings = self.settings()?;
+        let state = self.open_root(&settings, StateAccess::Write, None)?.state;
+        self.catch_up(Duration::ZERO)?;
+
+        let Some(place) = old.tfstate.as_ref().filter(|it| it.is_default_file()) else {
+            return Ok(());
+        };
+        let new = settings
+            .backend
+            .as_ref()
+            .and_then(|it| it.place.tfstate.as_ref());
+        let file = StoredFile::read(self, place)?;
+        if file.text().is_none() || new.is_some_and(|it| it.is_local() && it.path == place.path) {
+            return Ok(());
+        }
+
+        let has_new_file = match new {
+            Some(new) => StoredFile::read(self, new)?.text().is_some(),
+            None => false,
+        };
+        if !has_new_file || self.current_sync(&state)?.is_ahead() {
+            self.warn(&format!(
+                "{place} stays, and is out of date from now on; Terraform would offer to copy it \
+                 to the new backend, so delete it once you no longer need it"
+            ));
+            return Ok(());
+        }
+        local_file::back_up(&self.storage, place)?;
+        file.replace(self, place, &LockInfo::default(), "")
+            .map(drop)
     }
 
     /// Returns the version of a local file at the new place, if it has the lineage of the state.

@@ -18,8 +18,8 @@ const DISK_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl TfstateLink {
     /// Writes the file if the state publishes and the file is out of date, and releases Terraform's
-    /// lock.
-    pub(super) fn end(&mut self, timeout: Duration) -> Result<(), Error> {
+    /// lock. `has_failed` is true after a command that may not have recorded all its changes.
+    pub(super) fn end(&mut self, has_failed: bool, timeout: Duration) -> Result<(), Error> {
         let mut stopped = StoppedJobs::default();
         let published = self.publish(&mut stopped, timeout);
 
@@ -28,10 +28,12 @@ impl TfstateLink {
             return share.map_or(Ok(()), |it| it.end(storage, &stopped));
         };
 
-        let mut error = Diagnostic::error(
-            "the changes are recorded, but Terraform's state file is not up to date",
-        )
-        .with_causes(cause.diagnostics());
+        let summary = if has_failed {
+            "Terraform's state file is not up to date"
+        } else {
+            "the changes are recorded, but Terraform's state file is not up to date"
+        };
+        let mut error = Diagnostic::error(summary).with_causes(cause.diagnostics());
         let is_ahead = || {
             let sync = self.folder().current_sync(&self.state);
             sync.map_or(true, |it| it.is_ahead())
@@ -55,7 +57,7 @@ impl TfstateLink {
     /// one.
     pub(super) fn publish_progress(&mut self) -> Result<(), Error> {
         if self.share.is_none() {
-            return self.end(Duration::ZERO);
+            return self.end(false, Duration::ZERO);
         }
         self.write(&mut StoppedJobs::default())
     }
@@ -68,6 +70,10 @@ impl TfstateLink {
         }
         self.folder()
             .refuse_to_publish(&self.backend, &self.state)?;
+        if let Some(behind) = self.file_set_back()? {
+            self.folder().warn_of_local_file(&behind);
+            return Ok(());
+        }
 
         let timeout = match self.publishing {
             Publishing::OnDisk => timeout.max(DISK_TIMEOUT),
@@ -120,6 +126,7 @@ impl TfstateLink {
             place: self.place()?,
             state: &self.state,
             publishing: self.publishing,
+            has_backup: &self.has_backup,
         })
     }
 }

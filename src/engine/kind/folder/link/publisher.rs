@@ -35,6 +35,7 @@ use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_model::{Diagnostic, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{LastMeta, State};
+use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// The maximum number of attempts while other jobs write the file too.
@@ -53,6 +54,7 @@ pub(super) struct Publisher<'a> {
     pub(super) place: &'a Tfstate,
     pub(super) state: &'a State,
     pub(super) publishing: Publishing,
+    pub(super) has_backup: &'a Cell<bool>,
 }
 
 /// A file that pravo may replace, and the state as it was opened afterwards.
@@ -254,7 +256,10 @@ impl Publisher<'_> {
         let is_idle = context.storage.running_apply(&locker)?.is_none();
         let mut contents = ExportContents::read(context, state, pulled)?;
 
+        let is_on_disk = self.publishing == Publishing::OnDisk;
+        let path = is_on_disk.then(|| self.folder.path_in_repository(self.place));
         let confirmation = Confirmation {
+            path_in_repository: path.as_ref().and_then(Option::as_deref),
             begun: serial,
             idle_at: Some(&read_at).filter(|_| is_idle),
             is_in_each_checkout: self.is_in_each_checkout(),
@@ -280,8 +285,9 @@ impl Publisher<'_> {
                 if is_imported && present.is_some_and(|it| has_same_contents(&it, &text)) {
                     return change_sync(&mut |sync| sync.keep_import(confirmation));
                 }
-                if self.needs_backup(old.as_ref(), &opened) {
+                if self.place.is_local() && !self.has_backup.get() {
                     local_file::back_up(&context.storage, self.place)?;
+                    self.has_backup.set(true);
                 }
 
                 let new = version_of(&text);
@@ -294,17 +300,10 @@ impl Publisher<'_> {
             }
         };
 
-        if self.publishing == Publishing::OnDisk {
+        if is_on_disk {
             self.folder.note_local_file(self.place, state, &version);
         }
         change_sync(&mut |sync| sync.confirm(&version, confirmation))
-    }
-
-    /// Returns true if a local file is Terraform's own, or one that somebody has put back.
-    fn needs_backup(&self, present: Option<&TfstateVersion>, sync: &TfstateSync) -> bool {
-        let is_put_back = present.is_some_and(|it| it.serial < sync.last_serial());
-        self.place.is_local()
-            && (!sync.has_written() || is_put_back && self.publishing == Publishing::OnDisk)
     }
 
     /// Returns true if checkouts share the state, and each has a file of its own. Without the

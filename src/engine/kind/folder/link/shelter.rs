@@ -1,12 +1,16 @@
 //! Keeps the state of a local workspace safe from `terraform workspace delete`.
 //!
-//! That command removes the directory of a workspace whose own file has no resources. So pravo's
-//! state moves into a directory beside it, and leaves a link where earlier releases look for it.
+//! That command removes the directory of a workspace whose own file has no resources. So a state
+//! that does not publish moves into a directory beside it, and leaves a link in its place.
+//!
+//! Terraform takes that directory for a workspace. So a state that publishes, which its file
+//! protects, stays out of it.
 
 use crate::context::Context;
 use crate::invocation::write;
 use crate::kind::folder::Folder;
 use pravo_model::StateLocation;
+use pravo_model::meta::Publishing;
 use pravo_spec::terraform::{Backend, SHELTER};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::os::unix::fs::symlink;
@@ -17,9 +21,11 @@ use std::{fs, io};
 /// has this text.
 const NOTICE: &str = "This is no workspace. It holds pravo's states of the other ones.\n";
 
+const NOTICE_FILE: &str = "terraform.tfstate";
+
 impl Folder<'_> {
-    /// Moves the state of a local workspace to its shelter, unless it is there.
-    pub(super) fn shelter_state(&self, backend: &Backend) {
+    /// Moves the state of a local workspace into its shelter, or out of it if it publishes.
+    pub(super) fn shelter_state(&self, backend: &Backend, publishing: Publishing) {
         let tfstate = backend.place.tfstate.as_ref();
         let Some(tfstate) = tfstate.filter(|_| !backend.is_state_named) else {
             return;
@@ -30,9 +36,12 @@ impl Folder<'_> {
             return;
         };
 
-        if let Err(error) =
-            move_and_link(self, &self.root.join(&usual), &self.root.join(&sheltered))
-        {
+        let (inside, outside) = (self.root.join(&usual), self.root.join(&sheltered));
+        if publishing != Publishing::Off {
+            if let Err(error) = move_back(self, &inside, &outside) {
+                tracing::warn!(%error, "{} stays in its shelter", usual.display());
+            }
+        } else if let Err(error) = move_and_link(self, &inside, &outside) {
             self.warn_once(format!(
                 "\"terraform workspace delete\" would delete {}, which can't be moved to {}: {error}",
                 usual.display(),
@@ -43,13 +52,12 @@ impl Folder<'_> {
 }
 
 fn move_and_link(context: &Context, usual: &Path, sheltered: &Path) -> io::Result<()> {
-    let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|it| it.is_dir());
     // If the directory of a workspace is a symbolic link, Terraform deletes only the link.
     if !is_directory(usual) || !usual.parent().is_some_and(is_directory) {
         return Ok(());
     }
 
-    let notice = sheltered.with_file_name("terraform.tfstate");
+    let notice = sheltered.with_file_name(NOTICE_FILE);
     write(&notice, NOTICE.as_bytes(), 0o644).map_err(io::Error::other)?;
     let directory = fs::File::open(notice.with_file_name(""))?;
     context.lock_file(&directory, &SHELTER)?;
@@ -62,11 +70,35 @@ fn move_and_link(context: &Context, usual: &Path, sheltered: &Path) -> io::Resul
     if !sheltered.is_symlink() {
         symlink(Path::new("..").join(SHELTER).join(name), sheltered)?;
     }
-    Ok(renameat_with(
-        CWD,
-        usual,
-        CWD,
-        sheltered,
-        RenameFlags::EXCHANGE,
-    )?)
+    exchange(usual, sheltered)
+}
+
+/// Undoes [`move_and_link`], and removes the shelter with its last state.
+fn move_back(context: &Context, usual: &Path, sheltered: &Path) -> io::Result<()> {
+    let is_sheltered = || usual.is_symlink() && is_directory(sheltered);
+    if !is_sheltered() {
+        return Ok(());
+    }
+
+    let shelter = sheltered.with_file_name("");
+    let directory = fs::File::open(&shelter)?;
+    context.lock_file(&directory, &SHELTER)?;
+    if is_sheltered() {
+        exchange(usual, sheltered)?;
+        fs::remove_file(sheltered)?;
+    }
+
+    if fs::read_dir(&shelter)?.count() == 1 {
+        fs::remove_file(shelter.join(NOTICE_FILE))?;
+        fs::remove_dir(shelter)?;
+    }
+    Ok(())
+}
+
+fn exchange(one: &Path, other: &Path) -> io::Result<()> {
+    Ok(renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)?)
+}
+
+fn is_directory(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|it| it.is_dir())
 }

@@ -79,7 +79,7 @@ impl StoredFile {
         };
 
         let bucket = probed_bucket(context, place, location)?;
-        if !context.wait(bucket.delete(&place.path, version))? {
+        if !context.wait(bucket.delete_for_good(place.path.clone(), version.clone()))? {
             return Err(Error::stale(format!(
                 "{place} has changed in the meantime; run the command again"
             )));

@@ -7,11 +7,13 @@
 //! | The file | A command that reads | A command that writes |
 //! |---|---|---|
 //! | is that version | uses pravo's state | uses pravo's state |
-//! | is new, and has all of pravo's changes | imports it into memory | imports it into the state |
-//! | is new, and lacks one of them | reports a conflict | reports a conflict |
+//! | is another, and nothing is lost | imports it into memory | imports it into the state |
+//! | is another, and lacks a change of pravo | reports a conflict | reports a conflict |
 //!
-//! The user resolves a conflict with `state import-tfstate`, which is
-//! [`Folder::take_over_by_hand`].
+//! An import loses nothing if the file follows the last one that pravo has written, or if the
+//! records are empty or equal to it.
+//!
+//! The user resolves a conflict with `state import-tfstate`, in `by_hand.rs`.
 //!
 //! # Invariants
 //!
@@ -21,8 +23,7 @@
 //! - A state belongs to one workspace of one backend.
 
 use super::compare::{
-    EarlyComparison, TfstateStatus, compare, conflict, missing, needs_file, read_if_changed,
-    read_named,
+    EarlyComparison, TfstateStatus, compare, conflict, losses, missing, needs_file, read_if_changed,
 };
 use super::digest::DigestItem;
 use super::publishing::outcome_of;
@@ -30,9 +31,8 @@ use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::folder::Folder;
-use crate::kind::folder::backup::Backup;
 use crate::kind::folder::init_record::InitRecord;
-use crate::kind::{OpenedState, StateAccess, Variables};
+use crate::kind::{OpenedState, StateAccess};
 use crate::parallel;
 use crate::tfstate::{FileBehind, TfstateContents};
 use pravo_model::hash::sha256_hex;
@@ -43,18 +43,7 @@ use pravo_spec::terraform::{Backend, Place};
 use pravo_spec::{Declarations, Settings};
 use pravo_store::{Locker, MemoryStore, State};
 use std::collections::HashMap;
-use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// The side that wins when both pravo's state and the state file have changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Prefer {
-    /// The file replaces all records.
-    Tfstate,
-    /// The records stay, and this version of the file is ignored.
-    Pravo,
-}
 
 /// What a command finds in the place of Terraform's file.
 enum Found {
@@ -81,7 +70,8 @@ impl Folder<'_> {
         if access == StateAccess::Write
             && let Some(sync) = sync_of(&stored.state)
         {
-            self.register_state(backend, &settings.state, self.recorded_dialect(sync));
+            let dialect = self.recorded_dialect(sync);
+            self.register_state(backend, &stored.state, &settings.state, dialect);
         }
 
         // A file that looks new may just have been imported or published by another job.
@@ -200,19 +190,29 @@ impl Folder<'_> {
             self.admit(StateEdit::TakeOver)?;
         }
 
+        let compared = sync_of(&state).cloned();
         let locker = self.claim(backend, state)?;
-        if let Some(file) = file {
-            let is_due = |sync: &TfstateSync| {
-                !sync.knows(&file.version.sha256) && sync.is_superseded_by(&file.version)
-            };
-            if self.wait(locker.import_tfstate(file.contents(), is_due))? {
-                let outcome = outcome_of(self.publishing(backend, locker.state()));
-                self.warn(&format!(
-                    "pravo has taken over {} into {}; the file {outcome}",
-                    name_of(backend),
-                    settings.state
-                ));
-            }
+        let Some(file) = file else {
+            return Ok(());
+        };
+
+        // Another command may have been faster.
+        let is_due = |sync: &TfstateSync| {
+            compared.as_ref() == Some(sync)
+                || !sync.knows(&file.version.sha256) && sync.is_superseded_by(&file.version)
+        };
+        if !self.wait(locker.import_tfstate(file.contents(), is_due))? {
+            return Ok(());
+        }
+
+        self.forget_local_file(backend);
+        if !file.is_from_elsewhere {
+            let outcome = outcome_of(self.publishing(backend, locker.state()));
+            self.warn(&format!(
+                "pravo has taken over {} into {}; the file {outcome}",
+                name_of(backend),
+                settings.state
+            ));
         }
         Ok(())
     }
@@ -286,41 +286,66 @@ impl Folder<'_> {
         let early = EarlyComparison::take(self, place, sync)
             .filter(|it| access != StateAccess::Write || matches!(it, TfstateStatus::Known(_)));
         let publishing = self.publishing(backend, state);
-        let accept = |digest: Option<&str>| match publishing {
-            Publishing::OnDisk => self.look_at_local_file(place, state, digest),
-            Publishing::Off | Publishing::UnderLock => Ok(None),
-        };
-        let file = match early.map_or_else(|| compare(self, place, sync), Ok)? {
-            TfstateStatus::New(file) => *file,
+        let (file, otherwise) = match early.map_or_else(|| compare(self, place, sync), Ok)? {
+            TfstateStatus::New(file) => (*file, None),
             TfstateStatus::Missing if needs_file(publishing, place, sync) => {
-                return Err(Error::Stale(vec![missing(place, &self.command_hints())]));
+                let error = Error::Stale(vec![missing(place, &self.command_hints())]);
+                (empty_file(state, sync), Some(Err(error)))
             }
             TfstateStatus::Missing if sync.imported().is_none() && !sync.has_changes() => {
                 return check_digest().map(|()| Found::Known(None));
             }
-            TfstateStatus::Missing => return accept(None).map(Found::Known),
-            TfstateStatus::Known(digest) => return accept(Some(&digest)).map(Found::Known),
+            _ if publishing != Publishing::OnDisk => return Ok(Found::Known(None)),
+            known => match self.look_at_local_file(place, state, known.digest())? {
+                Some(behind) if behind.is_set_back => {
+                    let older = read_if_changed(self, place, &TfstateSync::default())?;
+                    let older = older.unwrap_or_else(|| empty_file(state, sync));
+                    (older, Some(Ok(Found::Known(Some(behind)))))
+                }
+                behind => return Ok(Found::Known(behind)),
+            },
         };
-
-        if !file.is_encrypted {
+        if otherwise.is_none() && !file.is_encrypted {
             self.refuse_clear_file(backend, place)?;
         }
-
-        // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
-        if sync.is_superseded_by(&file.version)
-            && !(state.is_sealed() && self.storage.has_records(state)?)
-        {
-            if access != StateAccess::Show {
-                refuse_if_locked(&self.storage, Some(place), Some(state))?;
-            }
-            return check_digest().map(|()| Found::New(file.into()));
+        if !sync.has_changes() && sync.knows(&file.version.sha256) {
+            return Ok(Found::Known(None));
         }
-        Err(Error::Stale(vec![conflict(
-            &place.to_string(),
-            &file,
-            &self.wait(state.records())?,
-            &self.command_hints(),
-        )]))
+
+        let follows = otherwise.is_none() && sync.is_superseded_by(&file.version);
+        if let Some(losses) = self.obstacle_to_import(&file, follows, state)? {
+            let error = conflict(&place.to_string(), &losses, &self.command_hints());
+            return otherwise.unwrap_or(Err(Error::Stale(vec![error])));
+        }
+        if access != StateAccess::Show {
+            refuse_if_locked(&self.storage, Some(place), Some(state))?;
+        }
+        check_digest().map(|()| Found::New(file.into()))
+    }
+
+    /// Returns the differences if a file must not be imported unasked. `follows` is true if it is
+    /// based on a version that has all of pravo's changes.
+    pub(super) fn obstacle_to_import(
+        &self,
+        file: &TfstateContents,
+        follows: bool,
+        state: &State,
+    ) -> Result<Option<Vec<String>>, Error> {
+        // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
+        let is_protected = state.is_sealed() && self.storage.has_records(state)?;
+        if follows && !is_protected {
+            return Ok(None);
+        }
+
+        // A running apply may be about to record something.
+        let losses = losses(self, file, state)?;
+        let is_safe = losses.is_empty()
+            && !is_protected
+            && self
+                .storage
+                .running_apply(&self.locker(state.clone()))?
+                .is_none();
+        Ok((!is_safe).then_some(losses))
     }
 
     /// Returns the sync record that a state has now.
@@ -398,7 +423,11 @@ impl Folder<'_> {
     }
 
     /// Returns the sync record of a state, after checking that the state belongs to this place.
-    fn checked_sync(&self, backend: &Backend, state: &State) -> Result<TfstateSync, Error> {
+    pub(super) fn checked_sync(
+        &self,
+        backend: &Backend,
+        state: &State,
+    ) -> Result<TfstateSync, Error> {
         let location = state.location();
         if sync_of(state).is_some() {
             self.require_seal(backend, state, false)?;
@@ -467,112 +496,20 @@ impl Folder<'_> {
     }
 
     /// Records where the state is, and protects it from `tofu workspace delete`.
-    fn register_state(
+    pub(super) fn register_state(
         &self,
         backend: &Backend,
+        state: &State,
         location: &StateLocation,
         dialect: Option<Dialect>,
     ) {
         self.remember_place(&backend.place, location, dialect);
-        self.shelter_state(backend);
-    }
-
-    /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
-    /// number of records.
-    pub(crate) fn take_over_by_hand(
-        &self,
-        settings: &Settings,
-        backend: &Backend,
-        path: Option<&Path>,
-        prefer: Option<Prefer>,
-        dry_run: bool,
-    ) -> Result<usize, Error> {
-        let state = self.storage.open(&settings.state)?;
-        let sync = self.checked_sync(backend, &state)?;
-
-        self.refuse_second_state(backend, &settings.state)
-            .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
-        let mut file = match read_named(self, backend, path)? {
-            Some(file) => file,
-            None if prefer.is_some() && self.misses_file(backend, &state, &sync) => {
-                empty_file(&state, &sync)
-            }
-            None => {
-                return Err(Error::failed(
-                    "pravo finds no state file in the backend; name a copy of it",
-                ));
-            }
-        };
-        self.require_seal(backend, &state, file.is_encrypted)?;
-        if prefer.is_none() && !sync.is_superseded_by(&file.version) {
-            return Err(Error::Failed(vec![conflict(
-                "the state file",
-                &file,
-                &self.wait(state.records())?,
-                &self.command_hints(),
-            )]));
-        }
-        if dry_run {
-            return Ok(file.records.len());
-        }
-
-        if path.is_none() && !sync.is_claimed() {
-            self.require_choice_to_publish(backend, settings)?;
-        }
-        self.admit(StateEdit::ImportTfstate)?;
-        // A team that leaves a server may have locked it for good.
-        let place = backend.place.tfstate.as_ref();
-        refuse_if_locked(
-            &self.storage,
-            place.filter(|it| it.server.is_none() || path.is_none()),
-            Some(&state),
-        )?;
-        let locker = self.claim(backend, state)?;
-        if prefer == Some(Prefer::Pravo) {
-            self.wait(locker.state().change_sync(|sync| {
-                let dialect = self.recorded_dialect(sync).or(file.dialect);
-                sync.prefer_records_to(&file.version, dialect, file.is_from_elsewhere);
-                true
-            }))?;
-        } else {
-            // While there is a conflict, no apply can finish the work of a killed one.
-            self.storage
-                .refuse_during_apply(locker.state(), "state unlock -stale")?;
-            file.add_edges(&edges(
-                self.load_any(Variables::MayBeUnknown)
-                    .ok()
-                    .map(|it| it.declarations())
-                    .as_ref(),
-            ));
-            let records = self.wait(locker.state().records())?;
-            file.keep_protections(&records);
-
-            let backup = Backup {
-                context: self,
-                state: locker.state(),
-            };
-            backup.around_import(&records, &file.records, || {
-                self.wait(locker.import_tfstate(file.contents(), |_| true))
-                    .map(drop)
-            })?;
-        }
-        self.register_state(backend, &settings.state, file.dialect.or(sync.dialect()));
-        self.catch_up(Duration::ZERO)?;
-        Ok(file.records.len())
-    }
-
-    /// Returns true if the user has to say what a missing file means.
-    fn misses_file(&self, backend: &Backend, state: &State, sync: &TfstateSync) -> bool {
-        match (self.publishing(backend, state), &backend.place.tfstate) {
-            (Publishing::OnDisk, _) => sync.has_seen_file(),
-            (publishing, Some(place)) => needs_file(publishing, place, sync),
-            (_, None) => false,
-        }
+        self.shelter_state(backend, self.publishing(backend, state));
     }
 }
 
 /// Returns the empty state that a missing file stands for.
-fn empty_file(state: &State, sync: &TfstateSync) -> TfstateContents {
+pub(super) fn empty_file(state: &State, sync: &TfstateSync) -> TfstateContents {
     let mut file = TfstateContents::default();
     file.version = last_version(state);
     file.version.sha256 = sha256_hex(&[]);

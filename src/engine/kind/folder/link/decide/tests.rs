@@ -1,7 +1,11 @@
+//! The rules of the link as tables.
+
 use super::*;
+use crate::tfstate::TfstateContents;
 use Publishing::{Off, OnDisk, UnderLock};
 use pravo_model::TransactionId;
 use pravo_model::meta::Confirmation;
+use serde_json::json;
 
 fn version(name: &str, serial: u64) -> TfstateVersion {
     TfstateVersion {
@@ -42,6 +46,7 @@ fn published() -> TfstateSync {
             begun,
             idle_at: Some(&TransactionId::unknown()),
             is_in_each_checkout: false,
+            path_in_repository: None,
         },
     );
     sync
@@ -71,19 +76,22 @@ fn the_setting_decides_on_publishing_and_else_the_state() {
 
 #[test]
 fn a_local_file_is_set_back_only_where_a_newer_one_has_been() {
-    for (serial, seen_here, expected) in [
-        (Some(9), None, Age::Current),
-        (Some(9), Some(4), Age::Current),
-        (Some(4), None, Age::NeverUpdated),
-        (Some(4), Some(4), Age::NeverUpdated),
-        (None, None, Age::NeverUpdated),
-        (Some(4), Some(9), Age::SetBack),
-        (None, Some(4), Age::SetBack),
+    for (serial, seen_here, has_other_path, expected) in [
+        (Some(9), None, false, Age::Current),
+        (Some(9), Some(4), false, Age::Current),
+        (Some(9), None, true, Age::Current),
+        (Some(4), None, false, Age::NeverUpdated),
+        (Some(4), Some(4), true, Age::NeverUpdated),
+        (None, None, false, Age::NeverUpdated),
+        (None, None, true, Age::SetBack),
+        (Some(4), Some(9), false, Age::SetBack),
+        (None, Some(4), false, Age::SetBack),
     ] {
         let file = LocalFile {
             serial,
             seen_here,
             newest: 9,
+            has_other_path,
         };
         assert_eq!(age(file), expected, "{file:?}");
     }
@@ -117,5 +125,57 @@ fn only_a_file_that_pravo_has_read_is_replaced() {
             is_known: sync.knows(&version.sha256),
         });
         assert_eq!(replacement(present, &sync), expected, "row {row}");
+    }
+}
+
+#[test]
+fn a_state_that_has_published_stays_off_trial_after_an_import() {
+    for (mut sync, is_on_trial) in [(ahead(imported()), true), (published(), false)] {
+        sync.begin_import(None);
+        sync.begin_import(None);
+        assert_eq!(sync.stop_publishing(), is_on_trial);
+    }
+}
+
+/// Returns the records of a file. Each word is a resource: `a=1`, `a=1!` for a tainted one, or
+/// `data` for a data source.
+fn records(words: &str) -> Vec<Record> {
+    let resources = words.split_whitespace().map(|word| {
+        let (name, id) = word.split_once('=').unwrap_or((word, ""));
+        json!({
+            "mode": if name == "data" { "data" } else { "managed" },
+            "type": "tp_thing",
+            "name": name,
+            "provider": "provider[\"example.com/test/tp\"]",
+            "instances": [{
+                "status": id.ends_with('!').then_some("tainted"),
+                "attributes": {"id": id.trim_end_matches('!')},
+            }],
+        })
+    });
+    let file = json!({"version": 4, "resources": Vec::from_iter(resources)});
+    let contents = TfstateContents::parse(&file.to_string()).unwrap();
+    contents.records.into_values().collect()
+}
+
+#[test]
+fn an_import_loses_nothing_if_the_records_are_empty_or_equal() {
+    use Difference::{OnlyInFile, OnlyInRecords, OtherValues};
+
+    let rows: [(&str, &str, &[Difference]); 9] = [
+        ("", "", &[]),
+        ("a=1", "", &[]),
+        ("a=1", "data", &[]),
+        ("a=1 data", "a=1", &[]),
+        ("", "a=1", &[OnlyInRecords]),
+        ("a=1 b=2", "a=1", &[OnlyInFile]),
+        ("a=2", "a=1", &[OtherValues]),
+        ("a=1!", "a=1", &[OtherValues]),
+        ("b=1", "a=1", &[OnlyInRecords, OnlyInFile]),
+    ];
+    for (file, ours, expected) in rows {
+        let (theirs, stored) = (records(file), records(ours));
+        let found = Vec::from_iter(losses(&theirs, &stored).into_iter().map(|(_, it)| it));
+        assert_eq!(found, expected, "{file:?} over {ours:?}");
     }
 }

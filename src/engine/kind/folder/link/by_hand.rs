@@ -1,0 +1,128 @@
+//! Runs `state import-tfstate` in a folder, by which the user chooses a side in a conflict, or
+//! gives pravo a pulled copy of the file.
+
+use super::compare::{conflict, losses, needs_file, read_named};
+use super::take_over::{edges, empty_file};
+use crate::backend::lock::refuse_if_locked;
+use crate::context::StateEdit;
+use crate::error::Error;
+use crate::kind::Variables;
+use crate::kind::folder::Folder;
+use crate::kind::folder::backup::Backup;
+use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_spec::Settings;
+use pravo_spec::terraform::Backend;
+use pravo_store::State;
+use std::path::Path;
+use std::time::Duration;
+
+/// The side that wins when both pravo's state and the state file have changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prefer {
+    /// The file replaces all records.
+    Tfstate,
+    /// The records stay, and this version of the file is ignored.
+    Pravo,
+}
+
+impl Folder<'_> {
+    /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
+    /// number of records.
+    pub(crate) fn take_over_by_hand(
+        &self,
+        settings: &Settings,
+        backend: &Backend,
+        path: Option<&Path>,
+        prefer: Option<Prefer>,
+        dry_run: bool,
+    ) -> Result<usize, Error> {
+        let state = self.storage.open(&settings.state)?;
+        let sync = self.checked_sync(backend, &state)?;
+
+        self.refuse_second_state(backend, &settings.state)
+            .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
+        let mut file = match read_named(self, backend, path)? {
+            Some(file) => file,
+            None if prefer.is_some() && self.misses_file(backend, &state, &sync) => {
+                empty_file(&state, &sync)
+            }
+            None => {
+                return Err(Error::failed(
+                    "pravo finds no state file in the backend; name a copy of it",
+                ));
+            }
+        };
+        self.require_seal(backend, &state, file.is_encrypted)?;
+        if prefer.is_none() && !sync.is_superseded_by(&file.version) {
+            let losses = losses(self, &file, &state)?;
+            if !losses.is_empty() {
+                let error = conflict("the state file", &losses, &self.command_hints());
+                return Err(Error::Failed(vec![error]));
+            }
+        }
+        if dry_run {
+            return Ok(file.records.len());
+        }
+
+        if path.is_none() && !sync.is_claimed() {
+            self.require_choice_to_publish(backend, settings)?;
+        }
+        self.admit(StateEdit::ImportTfstate)?;
+        // A team that leaves a server may have locked it for good.
+        let place = backend.place.tfstate.as_ref();
+        refuse_if_locked(
+            &self.storage,
+            place.filter(|it| it.server.is_none() || path.is_none()),
+            Some(&state),
+        )?;
+        let locker = self.claim(backend, state)?;
+        if prefer == Some(Prefer::Pravo) {
+            self.wait(locker.state().change_sync(|sync| {
+                let dialect = self.recorded_dialect(sync).or(file.dialect);
+                sync.prefer_records_to(&file.version, dialect, file.is_from_elsewhere);
+                true
+            }))?;
+        } else {
+            // While there is a conflict, no apply can finish the work of a killed one.
+            self.storage
+                .refuse_during_apply(locker.state(), "state unlock -stale")?;
+            file.add_edges(&edges(
+                self.load_any(Variables::MayBeUnknown)
+                    .ok()
+                    .map(|it| it.declarations())
+                    .as_ref(),
+            ));
+            let records = self.wait(locker.state().records())?;
+            file.keep_protections(&records);
+
+            let backup = Backup {
+                context: self,
+                state: locker.state(),
+            };
+            backup.around_import(&records, &file.records, || {
+                self.wait(locker.import_tfstate(file.contents(), |_| true))
+                    .map(drop)
+            })?;
+        }
+
+        let dialect = file.dialect.or(sync.dialect());
+        self.register_state(
+            backend,
+            &self.reopen(locker.state())?,
+            &settings.state,
+            dialect,
+        );
+        self.forget_local_file(backend);
+        self.catch_up(Duration::ZERO)?;
+        Ok(file.records.len())
+    }
+
+    /// Returns true if the user has to say what a missing file means.
+    fn misses_file(&self, backend: &Backend, state: &State, sync: &TfstateSync) -> bool {
+        match (self.publishing(backend, state), &backend.place.tfstate) {
+            (Publishing::OnDisk, _) => sync.has_seen_file(),
+            (publishing, Some(place)) => needs_file(publishing, place, sync),
+            (_, None) => false,
+        }
+    }
+}
