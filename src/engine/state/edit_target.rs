@@ -17,6 +17,7 @@ pub(super) struct EditTarget<'a> {
     pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
+    extent: Extent,
     /// This is set by the first write to a stored state.
     changes: OnceCell<Changes>,
 }
@@ -48,7 +49,7 @@ impl Context {
             Home::Trial => {
                 result?;
                 let opened = self.open_root(&self.settings()?, StateAccess::Write, None)?;
-                self.edit_stored(opened.state, edit)
+                self.edit_stored(opened.state, edited.extent, edit)
             }
         }
     }
@@ -56,12 +57,14 @@ impl Context {
     fn edit_stored<T>(
         &self,
         state: State,
+        extent: Extent,
         edit: impl FnOnce(&EditTarget<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let edited = EditTarget {
             context: self,
             state,
             home: Home::Stored,
+            extent,
             changes: OnceCell::new(),
         };
         let result = edit(&edited);
@@ -75,6 +78,10 @@ impl Context {
             context: self,
             state,
             home,
+            extent: match command {
+                StateEdit::Push => Extent::All,
+                _ => Extent::Records,
+            },
             changes: OnceCell::new(),
         };
         if let Some(file) = StateFile::open(self)? {
@@ -106,7 +113,7 @@ impl Context {
             "a command was interrupted while it moved {}; cleaning up after it",
             record.addr
         ));
-        self.edit_stored(state.clone(), |edited| {
+        self.edit_stored(state.clone(), Extent::Records, |edited| {
             self.wait(edited.locker()?.finish_moves(&records))
         })
     }
@@ -141,7 +148,7 @@ impl EditTarget<'_> {
             return Ok(changes.locker().clone());
         }
         let state = Storage::existing(self.state.clone())?;
-        let changes = context.begin_edit(state, Extent::Records)?;
+        let changes = context.begin_edit(state, self.extent)?;
         Ok(self.changes.get_or_init(|| changes).locker().clone())
     }
 
@@ -160,7 +167,11 @@ impl EditTarget<'_> {
     fn finish<T>(self, result: Result<T, Error>) -> Result<T, Error> {
         match self.changes.into_inner() {
             Some(changes) => changes.finish(result),
-            None => result.and_then(|it| self.context.catch_up(Duration::ZERO).map(|()| it)),
+            None => {
+                let result = result?;
+                self.context.catch_up_after(self.extent, Duration::ZERO)?;
+                Ok(result)
+            }
         }
     }
 }

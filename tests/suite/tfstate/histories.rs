@@ -87,13 +87,15 @@ impl History {
         let (code, printed) = self.run(line);
 
         let story = format!("{:#?}\n{printed}", self.steps);
-        let has_told = printed.contains(CHOICE);
+
+        // A push of a file chooses a side by itself, after the warning.
+        let has_told = printed.contains(CHOICE) && !(code == 0 && line.ends_with("pushed"));
         if has_told {
             assert!(is_behind && !records.is_empty(), "needless: {story}");
             assert_eq!((self.records(), self.file()), (records, file), "{story}");
             return self.choose_side();
         }
-        if self.is_tampered && file.is_none() {
+        if self.is_tampered && file.is_none() && !line.ends_with("pushed") {
             assert!(code != 0 || records.is_empty(), "no guard: {story}");
         }
 

@@ -119,3 +119,57 @@ fn a_deleted_workspace_leaves_no_mark_in_a_store_that_ignores_conditions_on_dele
     shared.ends(0, "pravo", "workspace delete preview");
     assert_eq!(files(), 0);
 }
+
+#[test]
+fn a_copy_without_its_file_takes_no_records_to_a_bucket() {
+    let shared = on_disk();
+    shared.world.shell("rm terraform.tfstate");
+
+    has(
+        &move_to_bucket(&shared, shared.site.server(), 1),
+        "init -reconfigure",
+    );
+    shared.ends(0, "pravo", "init -reconfigure");
+    has(
+        &shared.ends(0, "pravo", &apply(1)),
+        "1 added, 0 changed, 0 destroyed",
+    );
+}
+
+#[test]
+fn a_state_can_move_back_to_where_it_has_been() {
+    let shared = on_disk();
+    let server = shared.site.server();
+    for size in [2, 4] {
+        move_to_bucket(&shared, server, 0);
+        has(&shared.ends(0, "pravo", &apply(size)), "1 added");
+
+        shared.world.shell("rm backend.tf.json");
+        shared.ends(0, "pravo", "init -migrate-state");
+        assert_eq!(shared.ids_in_file().len(), size);
+        has(&shared.ends(0, "pravo", &apply(size + 1)), "1 added");
+    }
+}
+
+#[test]
+fn a_push_restores_a_deleted_file() {
+    let shared = on_disk();
+    shared.world.shell("mv terraform.tfstate saved");
+    shared.ends(0, "pravo", "state push saved");
+    assert_eq!(shared.ids_in_file().len(), 1);
+}
+
+#[test]
+fn an_apply_without_changes_notes_the_path_in_a_new_repository() {
+    let shared = on_disk();
+    shared.world.shell("mkdir .git");
+    shared.ends(0, "pravo", &apply(1));
+
+    shared
+        .world
+        .shell("mkdir copy; cp -R main.tf pravo.state copy");
+    has(
+        &shared.ends(1, "pravo", "-chdir=copy plan -var size=0"),
+        "is missing or empty",
+    );
+}

@@ -36,9 +36,8 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{FileBehind, TfstateStatus};
-use compare::{compare, needs_file, read_text};
+use compare::{compare, needs_file};
 use pravo_actors::codes;
-use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
@@ -52,6 +51,7 @@ struct TfstateLink {
     backend: Backend,
     state: State,
     publishing: Publishing,
+    extent: Extent,
     /// The share in Terraform's lock, from the first change until the file is written.
     share: Option<TfstateLockShare>,
     /// True once the sync record says that the records are ahead of the file.
@@ -61,12 +61,13 @@ struct TfstateLink {
 }
 
 impl TfstateLink {
-    fn new(folder: Folder<'_>, backend: &Backend, state: &State) -> Self {
+    fn new(folder: Folder<'_>, backend: &Backend, state: &State, extent: Extent) -> Self {
         Self {
             context: Context::clone(&folder),
             backend: backend.clone(),
             state: state.clone(),
             publishing: folder.publishing(backend, state),
+            extent,
             share: None,
             is_ahead: false,
             has_backup: Cell::new(false),
@@ -84,16 +85,16 @@ impl TfstateLink {
     }
 
     /// Gets ready for a write. It can be repeated, and then makes sure that all still holds.
-    fn begin(&mut self, extent: Extent, cancel: &CancelToken) -> Result<(), Error> {
-        if extent != Extent::Notes
+    fn begin(&mut self, cancel: &CancelToken) -> Result<(), Error> {
+        if self.extent != Extent::Notes
             && let Some(behind) = self.file_set_back()?
         {
             return Err(Error::Failed(vec![self.folder().set_back(&behind)]));
         }
 
-        match extent {
+        match self.extent {
             Extent::Notes => self.note_place(),
-            Extent::Records => self.get_ahead(cancel),
+            Extent::Records | Extent::All => self.get_ahead(cancel),
             Extent::Copy if self.publishing == Publishing::UnderLock => {
                 self.keep_terraform_out(cancel)
             }
@@ -101,24 +102,14 @@ impl TfstateLink {
         }
     }
 
-    /// Returns a local file that was deleted or put back before this command began to write, unless
-    /// the state has nothing to lose. Publishing would hide that from the next command.
+    /// Returns a local file that was deleted or put back before this command began to write.
+    /// Publishing would hide that from the next command.
     fn file_set_back(&self) -> Result<Option<FileBehind>, Error> {
-        let is_guarded = self.publishing == Publishing::OnDisk && !self.is_ahead;
-        let Some((place, sync)) = self
-            .place()
-            .zip(sync_of(&self.state))
-            .filter(|_| is_guarded)
-        else {
-            return Ok(None);
-        };
-
-        let folder = self.folder();
-        let digest = read_text(&folder, place, sync)?.map(|it| sha256_hex(it.as_bytes()));
-        let behind = folder.look_at_local_file(place, &self.state, digest.as_deref())?;
-        match behind.filter(|it| it.is_set_back) {
-            Some(behind) if folder.storage.has_records(&self.state)? => Ok(Some(behind)),
-            _ => Ok(None),
+        let is_guarded =
+            self.publishing == Publishing::OnDisk && self.extent != Extent::All && !self.is_ahead;
+        match self.place().filter(|_| is_guarded) {
+            Some(place) => self.folder().file_set_back(place, &self.state),
+            None => Ok(None),
         }
     }
 

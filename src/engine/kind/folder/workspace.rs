@@ -175,7 +175,7 @@ impl Workspaces {
             file.delete(context, place)?;
         }
         if let Some(backend) = &settings.backend {
-            Folder::of(context).forget_local_file(backend);
+            Folder::of(context).forget_local_file(&backend.place);
         }
         let objects = state.objects();
         let mut keys = Vec::new();

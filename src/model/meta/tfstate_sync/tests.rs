@@ -48,7 +48,6 @@ impl History {
             begun: named.as_ref().map_or(self.begun, |it| it.serial),
             idle_at: Some(&txn).filter(|_| verb != "confirm-busy"),
             is_in_each_checkout: verb == "confirm-local",
-            path_in_repository: None,
         };
 
         let sync = &mut self.sync;

@@ -27,8 +27,6 @@ pub struct Confirmation<'a> {
     pub idle_at: Option<&'a TransactionId>,
     /// True if each checkout may have a file of its own, so that earlier versions stay known.
     pub is_in_each_checkout: bool,
-    /// The path of a local file in its git repository, if the state lies beside it.
-    pub path_in_repository: Option<&'a str>,
 }
 
 /// The place of the state, and how it publishes.
@@ -53,6 +51,11 @@ impl TfstateSync {
             self.publishes = publishes;
             self.publishes_by_default = false;
         }
+    }
+
+    /// Notes the path of a current local file in its git repository.
+    pub fn note_path(&mut self, path: &str) {
+        self.path_in_repository = Some(path.to_owned());
     }
 
     /// Gives up the default, because the first apply may not write the file or take its lock.
@@ -235,7 +238,6 @@ impl TfstateSync {
         let published = self.published.get_or_insert_default();
         published.covered = published.covered.max(confirmation.begun);
         self.may_lack_file = confirmation.is_in_each_checkout;
-        self.path_in_repository = confirmation.path_in_repository.map(str::to_owned);
 
         let is_undisturbed =
             !published.is_outdated && self.highest_serial == Some(confirmation.begun);

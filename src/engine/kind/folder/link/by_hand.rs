@@ -112,7 +112,7 @@ impl Folder<'_> {
             &settings.state,
             dialect,
         );
-        self.forget_local_file(backend);
+        self.forget_local_file(&backend.place);
         self.catch_up(Duration::ZERO)?;
         Ok(file.records.len())
     }

@@ -31,6 +31,9 @@ pub(crate) enum Extent {
     Notes,
     /// Records or outputs. From then on, a newer file is a conflict until this one is published.
     Records,
+    /// All records and outputs, from a state file that the user names. That also settles which side
+    /// wins if a local file was deleted or put back.
+    All,
     /// A copy of a state, which brings its own sync record.
     Copy,
 }
@@ -39,7 +42,6 @@ pub(crate) enum Extent {
 #[must_use = "call finish, or Terraform's file stays out of date"]
 pub(crate) struct Changes {
     locker: Locker,
-    extent: Extent,
     /// The last check of an apply and its progress use the link from other threads.
     link: Option<Arc<Mutex<TfstateLink>>>,
 }
@@ -64,6 +66,11 @@ impl Context {
     /// Writes Terraform's file if an earlier command has failed to, and releases the lock that such
     /// a command has left.
     pub(crate) fn catch_up(&self, timeout: Duration) -> Result<(), Error> {
+        self.catch_up_after(Extent::Notes, timeout)
+    }
+
+    /// Like [`Context::catch_up`], for an edit of that extent which has found nothing to write.
+    pub(crate) fn catch_up_after(&self, extent: Extent, timeout: Duration) -> Result<(), Error> {
         let Some(folder) = self
             .folder()
             .filter(|it| it.publish_setting() != Some(false))
@@ -74,7 +81,8 @@ impl Context {
         let Some(backend) = settings.backend.filter(|it| !it.is_bypassed) else {
             return Ok(());
         };
-        TfstateLink::new(folder, &backend, &self.storage.open(&settings.state)?).end(false, timeout)
+        let state = self.storage.open(&settings.state)?;
+        TfstateLink::new(folder, &backend, &state, extent).end(false, timeout)
     }
 
     /// Takes Terraform's lock in the place of the jobs that have left it, publishes their work, and
@@ -83,7 +91,7 @@ impl Context {
         let Some(folder) = self.folder() else {
             return Ok(());
         };
-        let mut link = TfstateLink::new(folder, backend, state);
+        let mut link = TfstateLink::new(folder, backend, state, Extent::Notes);
         link.publishing = Publishing::UnderLock;
 
         let taken = link.keep_terraform_out(&CancelToken::default());
@@ -103,12 +111,13 @@ impl Changes {
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let linked = context.folder().zip(backend);
-        let mut link = linked.map(|(it, backend)| TfstateLink::new(it, backend, locker.state()));
+        let mut link =
+            linked.map(|(it, backend)| TfstateLink::new(it, backend, locker.state(), extent));
 
         // A plan stays valid while this waits, unless the file changes.
         if let Some(link) = &mut link {
             let begun = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
-                link.begin(extent, cancel)
+                link.begin(cancel)
                     .inspect_err(|error| context.announce_wait(error, time_left))
             });
             if begun.is_err() {
@@ -117,7 +126,6 @@ impl Changes {
         }
         Ok(Self {
             locker,
-            extent,
             link: link.map(|it| Arc::new(it.into())),
         })
     }
@@ -141,7 +149,7 @@ impl Changes {
         };
 
         let cancel = cancel.clone();
-        others_publish.then_some(move || locked(&link).begin(Extent::Records, &cancel))
+        others_publish.then_some(move || locked(&link).begin(&cancel))
     }
 
     /// Runs the steps of an apply. What they record is published at intervals, and at once if the
@@ -199,9 +207,7 @@ impl Changes {
     }
 
     fn changing_link(&self) -> Option<&Arc<Mutex<TfstateLink>>> {
-        self.link
-            .as_ref()
-            .filter(|_| self.extent == Extent::Records)
+        self.link.as_ref().filter(|it| locked(it).is_ahead)
     }
 }
 

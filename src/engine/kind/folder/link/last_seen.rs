@@ -18,7 +18,7 @@ use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Diagnostic, json};
 use pravo_plan::{Action, Change, Plan};
-use pravo_spec::terraform::{Backend, Tfstate};
+use pravo_spec::terraform::{Place, Tfstate};
 use pravo_store::State;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -72,6 +72,24 @@ impl Folder<'_> {
         }))
     }
 
+    /// Returns a local file that was deleted or put back, unless the state has nothing to lose.
+    pub(super) fn file_set_back(
+        &self,
+        place: &Tfstate,
+        state: &State,
+    ) -> Result<Option<FileBehind>, Error> {
+        let Some(sync) = sync_of(state) else {
+            return Ok(None);
+        };
+
+        let digest = read_text(self, place, sync)?.map(|it| sha256_hex(it.as_bytes()));
+        let behind = self.look_at_local_file(place, state, digest.as_deref())?;
+        match behind.filter(|it| it.is_set_back) {
+            Some(behind) if self.storage.has_records(state)? => Ok(Some(behind)),
+            _ => Ok(None),
+        }
+    }
+
     /// Notes that the checkout has this version of the file.
     pub(crate) fn note_local_file(&self, place: &Tfstate, state: &State, version: &TfstateVersion) {
         let seen = LastSeen {
@@ -90,8 +108,8 @@ impl Folder<'_> {
     }
 
     /// Removes the note of a file that was deleted or put back on purpose.
-    pub(crate) fn forget_local_file(&self, backend: &Backend) {
-        let place = backend.place.tfstate.as_ref().filter(|it| it.is_local());
+    pub(crate) fn forget_local_file(&self, place: &Place) {
+        let place = place.tfstate.as_ref().filter(|it| it.is_local());
         for path in place.into_iter().flat_map(|it| self.notes_of(it)) {
             std::fs::remove_file(&path).ok();
 
@@ -205,7 +223,7 @@ impl Folder<'_> {
 }
 
 impl FileBehind {
-    fn describe(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         let Self { file, state, .. } = self;
         if self.is_missing {
             format!("{file} is missing or empty, but {state} still has its records")

@@ -8,10 +8,10 @@ use crate::error::Error;
 use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
 use crate::tfstate::{TfstateContents, version_of};
-use pravo_model::StateLocation;
-use pravo_model::meta::TfstateSync;
+use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_model::terraform::{LockInfo, TfstateVersion};
-use pravo_spec::terraform::{Backend, Place};
+use pravo_model::{Diagnostic, StateLocation};
+use pravo_spec::terraform::{Backend, Place, Tfstate};
 use pravo_store::{Overwrite, State};
 use std::collections::HashMap;
 use std::time::Duration;
@@ -44,12 +44,17 @@ impl Folder<'_> {
 
         let newer = match &source {
             Source::State(location) if !old.has_same_backend(&backend.place) => {
-                self.newer_file(&old, location)?
+                let state = self.storage.open(location)?;
+                let newer = self.newer_file(&old, &state)?;
+                if newer.is_none() {
+                    self.refuse_file_set_back(&old, &backend.place, &state)?;
+                }
+                newer
             }
             _ => None,
         };
         match source {
-            Source::State(location) if location.full_name() == target.full_name() => {}
+            Source::State(location) if self.state_id(&location) == self.state_id(&target) => {}
             Source::State(location) => {
                 self.storage
                     .refuse_during_apply(&self.storage.open(&location)?, "apply")?;
@@ -75,9 +80,7 @@ impl Folder<'_> {
                 file.is_from_elsewhere = true;
                 let locker = self.claim(&backend, state)?;
                 self.wait(locker.import_tfstate(file.contents(), |_| true))?;
-                self.warn(&format!(
-                    "pravo has taken over {old} into {target}; the old file stays as it is"
-                ));
+                self.warn(&format!("pravo has taken over {old} into {target}"));
             }
         }
 
@@ -100,20 +103,52 @@ impl Folder<'_> {
             }
         })?;
 
+        self.forget_local_file(&backend.place);
         let bound = self.storage.open_as_stored(&target)?;
         self.shelter_state(&backend, self.publishing(&backend, &bound));
         Ok(())
     }
 
+    /// Fails if the old local file was deleted or put back, as in a copy for another environment.
+    /// But Terraform's own migration empties that file too, and leaves one at the new place.
+    fn refuse_file_set_back(&self, old: &Place, new: &Place, state: &State) -> Result<(), Error> {
+        let is_on_disk = sync_of(state)
+            .is_some_and(|it| it.publishing(Publishing::OnDisk) == Publishing::OnDisk);
+        let Some(place) = old
+            .tfstate
+            .as_ref()
+            .filter(|it| it.is_local() && is_on_disk)
+        else {
+            return Ok(());
+        };
+        let Some(behind) = self.file_set_back(place, state)? else {
+            return Ok(());
+        };
+        if self.has_file(new)? {
+            return Ok(());
+        }
+
+        let help = format!(
+            "if this folder is a copy for another environment, start empty with {}; otherwise put \
+             the file back, or choose a side with the old backend in the configuration",
+            self.command("init -reconfigure")
+        );
+        Err(Error::Failed(vec![
+            Diagnostic::error(behind.describe()).with_help(help),
+        ]))
+    }
+
+    fn has_file(&self, place: &Place) -> Result<bool, Error> {
+        match &place.tfstate {
+            Some(file) => Ok(StoredFile::read(self, file)?.text().is_some()),
+            None => Ok(false),
+        }
+    }
+
     /// Returns the file at the old place if Terraform has changed it since pravo has last looked.
     /// The new place would lack those changes.
-    fn newer_file(
-        &self,
-        old: &Place,
-        location: &StateLocation,
-    ) -> Result<Option<TfstateContents>, Error> {
-        let state = self.storage.open(location)?;
-        let Some((place, sync)) = old.tfstate.as_ref().zip(sync_of(&state)) else {
+    fn newer_file(&self, old: &Place, state: &State) -> Result<Option<TfstateContents>, Error> {
+        let Some((place, sync)) = old.tfstate.as_ref().zip(sync_of(state)) else {
             return Ok(None);
         };
         let Some(file) = read_if_changed(self, place, sync)? else {
@@ -121,7 +156,7 @@ impl Folder<'_> {
         };
 
         let follows = sync.is_superseded_by(&file.version);
-        match self.obstacle_to_import(&file, follows, &state)? {
+        match self.obstacle_to_import(&file, follows, state)? {
             None => Ok(Some(file)),
             Some(losses) => {
                 let error = conflict(&place.to_string(), &losses, &self.command_hints());
@@ -142,38 +177,41 @@ impl Folder<'_> {
         let Some(place) = old.tfstate.as_ref().filter(|it| it.is_default_file()) else {
             return Ok(());
         };
-        let new = settings
-            .backend
-            .as_ref()
-            .and_then(|it| it.place.tfstate.as_ref());
+        let Some(new) = settings.backend.map(|it| it.place) else {
+            return Ok(());
+        };
+        let real_path = |it: &Tfstate| self.provider_dir.join(&it.path).canonicalize().ok();
+        let is_same = |it: &Tfstate| it.is_local() && real_path(it) == real_path(place);
         let file = StoredFile::read(self, place)?;
-        if file.text().is_none() || new.is_some_and(|it| it.is_local() && it.path == place.path) {
+        if file.text().is_none() || new.tfstate.as_ref().is_some_and(is_same) {
             return Ok(());
         }
 
-        let has_new_file = match new {
-            Some(new) => StoredFile::read(self, new)?.text().is_some(),
-            None => false,
-        };
-        if !has_new_file || self.current_sync(&state)?.is_ahead() {
+        if !self.has_file(&new)? || self.current_sync(&state)?.is_ahead() {
             self.warn(&format!(
                 "{place} stays, and is out of date from now on; Terraform would offer to copy it \
                  to the new backend, so delete it once you no longer need it"
             ));
             return Ok(());
         }
+        self.forget_local_file(old);
         local_file::back_up(&self.storage, place)?;
         file.replace(self, place, &LockInfo::default(), "")
             .map(drop)
     }
 
-    /// Returns the version of a local file at the new place, if it has the lineage of the state.
+    /// Returns the version of a file at the new place, if it has the lineage of the state.
     fn left_over_file(
         &self,
         backend: &Backend,
         state: &State,
     ) -> Result<Option<TfstateVersion>, Error> {
-        let Some(place) = backend.place.tfstate.as_ref().filter(|it| it.is_local()) else {
+        let Some(place) = backend
+            .place
+            .tfstate
+            .as_ref()
+            .filter(|it| it.server.is_none())
+        else {
             return Ok(None);
         };
         let text = StoredFile::read(self, place)?.text();

@@ -5,6 +5,7 @@
 
 use super::TfstateLink;
 use super::publisher::Publisher;
+use super::take_over::sync_of;
 use crate::cancel::CancelToken;
 use crate::error::Error;
 use crate::retry::{self, AttemptScope};
@@ -88,8 +89,30 @@ impl TfstateLink {
 
         match published {
             Err(error) if self.give_up_default(&error)? => Ok(()),
-            other => other,
+            other => other.and_then(|()| self.note_path()),
         }
+    }
+
+    /// Lets the state know where in git its current file lies, which reveals a copy of the folder.
+    fn note_path(&self) -> Result<(), Error> {
+        let folder = self.folder();
+        let place = self
+            .place()
+            .filter(|_| self.publishing == Publishing::OnDisk);
+        let path = place.and_then(|it| folder.path_in_repository(it));
+        let Some((path, sync)) = path.zip(sync_of(&self.state)) else {
+            return Ok(());
+        };
+        if sync.path_in_repository() == Some(&path) {
+            return Ok(());
+        }
+
+        let locker = folder.storage.writer(self.state.clone())?;
+        folder.wait(locker.state().change_sync(|sync| {
+            sync.note_path(&path);
+            true
+        }))?;
+        Ok(())
     }
 
     /// Reads the sync record again for a command without the lock, since it may have changed that

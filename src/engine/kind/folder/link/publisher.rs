@@ -256,10 +256,7 @@ impl Publisher<'_> {
         let is_idle = context.storage.running_apply(&locker)?.is_none();
         let mut contents = ExportContents::read(context, state, pulled)?;
 
-        let is_on_disk = self.publishing == Publishing::OnDisk;
-        let path = is_on_disk.then(|| self.folder.path_in_repository(self.place));
         let confirmation = Confirmation {
-            path_in_repository: path.as_ref().and_then(Option::as_deref),
             begun: serial,
             idle_at: Some(&read_at).filter(|_| is_idle),
             is_in_each_checkout: self.is_in_each_checkout(),
@@ -300,7 +297,7 @@ impl Publisher<'_> {
             }
         };
 
-        if is_on_disk {
+        if self.publishing == Publishing::OnDisk {
             self.folder.note_local_file(self.place, state, &version);
         }
         change_sync(&mut |sync| sync.confirm(&version, confirmation))

@@ -205,7 +205,7 @@ impl Folder<'_> {
             return Ok(());
         }
 
-        self.forget_local_file(backend);
+        self.forget_local_file(&backend.place);
         if !file.is_from_elsewhere {
             let outcome = outcome_of(self.publishing(backend, locker.state()));
             self.warn(&format!(

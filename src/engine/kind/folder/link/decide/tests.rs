@@ -46,7 +46,6 @@ fn published() -> TfstateSync {
             begun,
             idle_at: Some(&TransactionId::unknown()),
             is_in_each_checkout: false,
-            path_in_repository: None,
         },
     );
     sync
