@@ -16,7 +16,7 @@ use actix::{
     Message, MessageResult, Recipient, ResponseActFuture, WrapFuture, fut,
 };
 use pravo_model::{Address, ClockAndRng, Diagnostic, Spelling};
-use pravo_store::{CONFIRM_WITHIN, HeldLock, Locker, Patience, RENEW_EVERY};
+use pravo_store::{CONFIRM_WITHIN, HeldLock, Locker, RENEW_EVERY, RetryBudget};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub(crate) struct Lock {
 struct Shared {
     locker: Locker,
     clock: Arc<dyn ClockAndRng>,
-    patience: Patience,
+    retry_budget: RetryBudget,
     planner: Recipient<LockLost>,
     spelling: Arc<Spelling>,
     renewals: Arc<Semaphore>,
@@ -55,7 +55,7 @@ impl Lock {
         held: Vec<HeldLock>,
         locker: Locker,
         clock: Arc<dyn ClockAndRng>,
-        patience: Patience,
+        retry_budget: RetryBudget,
         planner: Recipient<LockLost>,
         spelling: Arc<Spelling>,
     ) -> HashMap<Address, Addr<Self>> {
@@ -63,7 +63,7 @@ impl Lock {
         let shared = Rc::new(Shared {
             locker,
             clock,
-            patience,
+            retry_budget,
             planner,
             spelling,
             renewals,
@@ -159,7 +159,7 @@ impl Lock {
     /// slept.
     fn is_doubtful(&self) -> bool {
         let age = age_of(&self.held, self.shared.clock.as_ref());
-        self.shared.patience.is_waiting() || self.renewed.elapsed().max(age) > CONFIRM_WITHIN
+        self.shared.retry_budget.is_waiting() || self.renewed.elapsed().max(age) > CONFIRM_WITHIN
     }
 }
 

@@ -10,7 +10,7 @@ use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
 use pravo_plan::{Change, Refresh};
-use pravo_store::Patience;
+use pravo_store::RetryBudget;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -88,7 +88,7 @@ pub struct Options {
     /// The time to wait for the lock of a family, if that is longer.
     pub family_timeout: Duration,
     /// Tells if the backend is down, so that the locks are in doubt.
-    pub patience: Patience,
+    pub retry_budget: RetryBudget,
     /// The use that the command makes of the plan.
     pub purpose: RunPurpose,
     /// True if the plan must write nothing to the state.
@@ -194,7 +194,7 @@ impl Default for Options {
             parallelism: 10,
             lock_timeout: Duration::ZERO,
             family_timeout: Duration::ZERO,
-            patience: Patience::default(),
+            retry_budget: RetryBudget::default(),
             purpose: RunPurpose::Write,
             read_only: false,
             goal: RunGoal::Match,

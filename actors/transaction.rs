@@ -31,7 +31,7 @@ use pravo_model::{
     Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{FailedWrite, Recovery};
-use pravo_store::{Error, Locker, OpenTransaction, State, Version};
+use pravo_store::{Error, Locker, OpenTransaction, SealUnchanged, State, Version};
 use progress::Progress;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -169,6 +169,7 @@ impl Actor for Transaction {
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Begin {
+    pub(crate) seal: SealUnchanged,
     pub(crate) scope: ApplyScope,
     /// The names of the outputs that it is going to set or remove.
     pub(crate) outputs: BTreeSet<String>,
@@ -187,7 +188,7 @@ impl Handler<Begin> for Transaction {
             ..self.new_log_entry()
         };
 
-        let work = async move { state.begin(log).await };
+        let work = async move { state.begin_after(begin.seal, log).await };
         let done = work.into_actor(self).map(|begun, transaction, _| {
             transaction.open = Arc::new(Mutex::new(Some(begun?)));
             Ok(())

@@ -8,6 +8,7 @@ use super::{ChangedFiles, CommitConfig, Item};
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
 use pravo_model::branch::{ConfigDigests, MergeStatus};
+use pravo_model::policy::Policies;
 use pravo_model::{Address, Mode, Outputs, Record, TransactionId};
 use pravo_store::{Records, State};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,8 @@ pub struct Recorded<'a> {
     pub records: &'a Records,
     /// Its outputs.
     pub outputs: &'a Outputs,
+    /// Its policies.
+    pub policies: &'a Policies,
 }
 
 /// The two texts of a comparison, which are the same one for `-skip-unmerged`.
@@ -71,7 +74,7 @@ impl Comparison {
         };
         comparison.add_nodes(texts, &records);
         comparison.add_outputs(texts, recorded.outputs);
-        comparison.add_policies(texts, recorded.state).await?;
+        comparison.add_policies(texts, recorded.policies);
 
         comparison.ask_log(texts, recorded.state).await?;
         comparison.find_writers(texts, history);
@@ -235,8 +238,7 @@ impl Comparison {
         }
     }
 
-    async fn add_policies(&mut self, texts: Texts<'_>, state: &State) -> Result<(), RunError> {
-        let recorded = state.policies().await?;
+    fn add_policies(&mut self, texts: Texts<'_>, recorded: &Policies) {
         let declared = texts.base.rules.keys().chain(texts.own.rules.keys());
         for address in BTreeSet::from_iter(declared.chain(recorded.keys())) {
             let is_edited = texts.base.rules.get(address) != texts.own.rules.get(address);
@@ -250,7 +252,6 @@ impl Comparison {
                 |_| false,
             );
         }
-        Ok(())
     }
 
     /// Adds an output or a policy, unless the texts and the state agree on it.

@@ -202,6 +202,7 @@ async fn apply_part(
         forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
+        is_intent_checked: false,
         tasks: take_tasks(&mut plan),
         plan,
         unused,
@@ -265,6 +266,8 @@ struct ApplyRun<'a> {
     /// still need it.
     locks_without_records: BTreeMap<Address, BTreeSet<usize>>,
     intent: Arc<ApplyIntent>,
+    /// True if taking the locks has shown that no running apply conflicts with that intent.
+    is_intent_checked: bool,
     /// The changes that it makes only because of `-replace`.
     forced_changes: Option<ForcedChanges>,
     claim: Option<NewestClaim<'a>>,
@@ -298,6 +301,7 @@ impl ApplyRun<'_> {
         };
 
         // From here on objects change, so an error no longer ends the function.
+        self.context.retry_budget.expect_results();
         self.mark_before_steps().await;
         self.end_ages_before_steps().await;
         let released_early = self.run_steps(&order).await;
@@ -332,24 +336,13 @@ impl ApplyRun<'_> {
     /// Begins the transaction, and checks that the plan still holds. Returns the order of the
     /// steps.
     async fn begin_and_check(&mut self) -> Result<StepOrder, RunError> {
-        // A job that gives way does not begin, so that the newer one need not wait for it.
-        if let Err(error) = self.check_claim().await {
-            self.log_rejection(&error).await?;
-            return Err(error);
-        }
-
-        // Only `-base` and `-skip-unmerged` ask which outputs a commit has written.
-        let has_commit = self.context.locker.holder().commit.is_some();
-        let outputs = self.plan.outputs.changed.keys().filter(|_| has_commit);
-
-        let begin = self.transaction.send(Begin {
-            scope: self.scope(),
-            outputs: outputs.cloned().collect(),
-            branch: self.plan.branch.as_ref().map(|it| it.for_log()),
-        });
-        let overtaken = self.find_later_apply();
-        let (begun, is_overtaken, checked) = tokio::join!(begin, overtaken, self.check_plan());
-        begun.map_err(|_| actor_ended("the transaction"))??;
+        let last_check = self.last_check.take();
+        let (begun, is_overtaken, checked) = tokio::join!(
+            self.begin(),
+            self.find_later_apply(),
+            self.check_plan(last_check)
+        );
+        begun?;
         self.context.progress.emit(Event::TransactionBegun {
             txn: self.txn.clone(),
         });
@@ -390,6 +383,29 @@ impl ApplyRun<'_> {
             self.log_rejection(error).await?;
         }
         order
+    }
+
+    /// Begins the transaction. A job that gives way does not, so that the newer one need not wait
+    /// for it.
+    async fn begin(&self) -> Result<(), RunError> {
+        let state = self.context.locker.state();
+        let (claimed, seal) = tokio::join!(self.check_claim(), state.refuse_if_sealed_since());
+        if let Err(error) = claimed {
+            self.log_rejection(&error).await?;
+            return Err(error);
+        }
+
+        // Only `-base` and `-skip-unmerged` ask which outputs a commit has written.
+        let has_commit = self.context.locker.holder().commit.is_some();
+        let outputs = self.plan.outputs.changed.keys().filter(|_| has_commit);
+
+        let begin = self.transaction.send(Begin {
+            seal: seal?,
+            scope: self.scope(),
+            outputs: outputs.cloned().collect(),
+            branch: self.plan.branch.as_ref().map(|it| it.for_log()),
+        });
+        begin.await.map_err(|_| actor_ended("the transaction"))?
     }
 
     /// Fails if a newer job has started. One that comes later will see the locks.

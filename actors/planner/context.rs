@@ -15,8 +15,8 @@ use crate::transaction::Transaction;
 use crate::trunk::{JobOrder, TrunkOptions};
 use actix::{Addr, Recipient};
 use pravo_model::{Address, TransactionId, TransactionKind};
-use pravo_store::{Locker, Patience};
-use std::cell::RefCell;
+use pravo_store::{Locker, RetryBudget};
+use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -34,11 +34,13 @@ pub(crate) struct RunContext {
     pub(crate) parallelism: usize,
     /// The time to wait for the lock of a family, if the timeout of an apply is shorter.
     pub(crate) family_timeout: Duration,
-    pub(crate) patience: Patience,
+    pub(crate) retry_budget: RetryBudget,
     /// The directory in which a recovery file is written.
     pub(crate) root: PathBuf,
     /// The records that the first plan starts from.
     pub(crate) loaded: RefCell<Option<LoadedState>>,
+    /// True if no apply was running when the last plan read the state.
+    pub(crate) has_planned_alone: Cell<bool>,
     pub(crate) trunk: Option<TrunkOptions>,
     pub(crate) findings: Arc<Findings>,
     /// The planner, as the actors that it starts know it.

@@ -281,6 +281,7 @@ impl<'a> PlanRun<'a> {
             Some(rest) => rest,
             None => LocksAndOutputs::read(&context.locker).await?,
         };
+        context.has_planned_alone.set(rest.running.is_empty());
         context.progress.emit(Event::PhaseCompleted {
             name: "state",
             took,

@@ -5,7 +5,7 @@ use super::Clock;
 use super::turnstile::Turnstile;
 use pravo_model::{ClockAndRng, Time};
 use pravo_store::{
-    Durability, Error, MemoryStore, Object, ObjectStore, Patience, Retry, StoreFuture, Version,
+    Durability, Error, MemoryStore, Object, ObjectStore, Retry, RetryBudget, StoreFuture, Version,
     WriteOutcome,
 };
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -23,7 +23,7 @@ pub(crate) struct Downtime {
     pub(crate) clock: Arc<Clock>,
     pub(crate) until: Time,
     /// Decides if a request is sent again, as in a bucket. One that has not begun refuses that.
-    pub(crate) patience: Patience,
+    pub(crate) retry_budget: RetryBudget,
     /// True if writes are carried out, and only their answers are lost.
     pub(crate) takes_writes: bool,
 }
@@ -96,20 +96,24 @@ impl Life {
             return Ok(());
         };
         let Downtime {
-            clock, patience, ..
+            clock,
+            retry_budget,
+            ..
         } = &downtime;
 
         let sent_at = clock.now();
         let mut has_failed = false;
         while clock.now() < downtime.until {
             has_failed = true;
-            if !self.step() || patience.after_failure(sent_at, clock.now(), "503") != Retry::Again {
+            if !self.step()
+                || retry_budget.after_failure(sent_at, clock.now(), "503") != Retry::Again
+            {
                 return Err(downtime);
             }
             clock.advance(PAUSE);
             tokio::task::yield_now().await;
         }
-        patience.note_answer(has_failed);
+        retry_budget.note_answer(has_failed);
         Ok(())
     }
 

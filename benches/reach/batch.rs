@@ -61,10 +61,21 @@ impl<'a> Batch<'a> {
     pub fn report(&self) -> f64 {
         let seconds = self.started.elapsed().as_secs_f64();
         let cpu = self.cpu.as_secs_f64() / self.ended as f64;
-        let requests = self.server.store().log.len() / self.ended;
+
+        let store = self.server.store();
+        let requests = store.log.len() / self.ended;
+        let megabytes = |is_sent: bool| {
+            let log = store.log.iter();
+            let own = log.filter(|(request, _)| request.starts_with("PUT") == is_sent);
+            own.map(|(_, bytes)| *bytes as f64).sum::<f64>() / 1e6 / self.ended as f64
+        };
         println!(
-            "{:>3} jobs {seconds:>7.1} s; for each {cpu:>5.2} s of CPU and {requests:>3} requests",
-            self.ended
+            "{:>3} jobs {seconds:>7.1} s, {:>4} round trips; for each {cpu:>5.2} s of CPU, \
+             {requests:>3} requests, {:>5.2} MB up and {:>5.2} MB down",
+            self.ended,
+            store.rounds,
+            megabytes(true),
+            megabytes(false)
         );
         seconds
     }

@@ -75,8 +75,7 @@ impl Blobs {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Failure> {
-        let is_plain = is_prefix(key) && key.trim().trim_matches('/') == key;
-        if !is_plain && !self.transport.is_google() {
+        if self.needs_exact_name(key) {
             return self.get_exactly(key).await;
         }
 
@@ -101,7 +100,22 @@ impl Blobs {
         }))
     }
 
-    /// Reads a blob on Azure whose name OpenDAL would change, such as `/a` or `a//b`.
+    /// Returns true if an object is known to have this tag.
+    pub(crate) async fn has_tag(&self, key: &str, tag: &Tag) -> Result<bool, Failure> {
+        if self.needs_exact_name(key) {
+            return Ok(false);
+        }
+        let metadata = self.stat(key).await?;
+        let found = metadata.as_ref().and_then(|it| Tag::new(self.tag(it)?));
+        Ok(found.as_ref() == Some(tag))
+    }
+
+    /// Returns true for a blob on Azure whose name OpenDAL would change, such as `/a` or `a//b`.
+    fn needs_exact_name(&self, key: &str) -> bool {
+        let is_plain = is_prefix(key) && key.trim().trim_matches('/') == key;
+        !is_plain && !self.transport.is_google()
+    }
+
     async fn get_exactly(&self, key: &str) -> Result<Option<Fetched>, Failure> {
         let Some(blob) = self.transport.ask_for_blob(Method::GET, key).await? else {
             return Ok(None);

@@ -1,5 +1,9 @@
 //! The failure of one attempt at a request, and whether another attempt may succeed.
 
+mod answer;
+
+pub(crate) use answer::{Answer, Api, Meaning};
+
 use std::error::Error;
 use std::fmt;
 use std::time::Duration;
@@ -11,8 +15,8 @@ pub(crate) const TRY_LATER: &str = "; try again later";
 pub(crate) enum Cause {
     /// The network or the store has trouble. The request may have been carried out.
     Temporary,
-    /// The store limits its rate, and has not carried out the request.
-    Throttled,
+    /// The store has no room. Somebody may make some, but hardly within seconds.
+    Full,
     /// The credentials have to be read again.
     Expired,
     /// No credentials could be loaded. That may pass soon, but is no outage of the store.
@@ -23,17 +27,6 @@ pub(crate) enum Cause {
     NoBucket,
     /// A retry would fail in the same way.
     Permanent,
-}
-
-impl Cause {
-    /// Returns the cause of a refusal that no retry would fix.
-    pub(crate) fn of_refusal(status: u16) -> Self {
-        if status == 403 {
-            Self::Denied
-        } else {
-            Self::Permanent
-        }
-    }
 }
 
 /// A failed attempt. Its text may still contain secrets.

@@ -22,6 +22,7 @@ pub use logins::Logins;
 pub use meter::Traffic;
 pub use probe::Support;
 pub use requests::{LockAnswer, LockPlace};
+pub use service::Change;
 
 use copy::{Entries, LocalCopy};
 use freed::FreedLocks;
@@ -29,11 +30,11 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use pack::Usage;
 use pravo_model::{BucketLocation, ClockAndRng, Time};
 use pravo_store::{
-    Durability, Error, ListedObject, META, Object, ObjectStore, Patience, StoreFuture, Version,
+    Durability, Error, ListedObject, META, Object, ObjectStore, RetryBudget, StoreFuture, Version,
     WriteOutcome,
 };
 use requests::Requests;
-use service::Tag;
+use service::{Fetched, Tag};
 use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
@@ -52,7 +53,7 @@ pub struct Options {
     /// The maximum number of attempts for a request outside of an apply.
     pub attempts: Option<u32>,
     /// Lets the requests of an apply outlast an outage.
-    pub patience: Patience,
+    pub retry_budget: RetryBudget,
     /// True if the environment names a proxy for requests without TLS. That proxy may have TLS.
     pub has_proxy: bool,
     /// The environment, for Azure and Google. The SDK of AWS reads that of the process.
@@ -129,6 +130,34 @@ impl Bucket {
     /// Returns the time on the store's clock at its last answer.
     pub fn clock(&self) -> Option<Time> {
         self.store.requests.meter.clock()
+    }
+
+    /// Returns the name of a lifecycle rule, once, if the store has said that it will delete a
+    /// record that this command has written.
+    pub fn take_expiring_rule(&self) -> Option<String> {
+        self.store.requests.meter.take_expiring_rule()
+    }
+
+    /// Reads an object, unless it still has this version.
+    ///
+    /// # Errors
+    /// Fails if the object can't be read.
+    pub async fn get_if_changed(
+        &self,
+        key: &str,
+        known: &Version,
+    ) -> Result<Change<Object>, Error> {
+        let (key, tag) = (key.to_owned(), Tag::new(known.as_str()));
+        self.run(async move |store| {
+            let Some(tag) = tag else {
+                return store.get(key).await.map(Change::Changed);
+            };
+            Ok(match store.requests.get_if_changed(&key, &tag).await? {
+                Change::Unchanged => Change::Unchanged,
+                Change::Changed(found) => Change::Changed(found.and_then(Fetched::into_object)),
+            })
+        })
+        .await
     }
 
     /// Saves the local copy of the records, if it changed.
@@ -397,22 +426,14 @@ impl ObjectStore for Bucket {
 
 impl Store {
     async fn get(&self, key: String) -> Result<Option<Object>, Error> {
-        let Some(found) = self
-            .requests
-            .get(&key)
-            .await?
-            .filter(|found| !found.is_free())
-        else {
+        let Some(found) = self.requests.get(&key).await? else {
             return Ok(None);
         };
-        if key == META {
+        if key == META && !found.is_free() {
             let nonce = self.requests.nonce(META, &found).await?;
             lock(&self.copy).set_head(&found, nonce.as_deref());
         }
-        Ok(Some(Object {
-            bytes: found.bytes,
-            version: found.tag.version(),
-        }))
+        Ok(found.into_object())
     }
 
     async fn get_many(&self, keys: Vec<String>) -> Result<Vec<Option<Object>>, Error> {

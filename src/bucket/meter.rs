@@ -1,4 +1,4 @@
-//! Counts the traffic of a bucket, and notes the clock of its store.
+//! Counts the traffic of a bucket, and notes what its store says beside its answers.
 
 use crate::lock;
 use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
@@ -21,6 +21,7 @@ pub struct Traffic {
 pub(crate) struct Meter {
     traffic: Arc<Mutex<Traffic>>,
     clock: Arc<Mutex<Option<Time>>>,
+    expiring_rule: Arc<Mutex<Option<String>>>,
 }
 
 impl Meter {
@@ -38,6 +39,16 @@ impl Meter {
         {
             *lock(&self.clock) = date.to_millis().ok().and_then(Time::from_unix_ms);
         }
+    }
+
+    /// Notes the header `x-amz-expiration` of an object that has to last.
+    pub(crate) fn note_expiration(&self, header: &str) {
+        let rule = header.split_once("rule-id=").map_or("", |(_, rule)| rule);
+        *lock(&self.expiring_rule) = Some(rule.trim_matches(['"', ' ']).to_owned());
+    }
+
+    pub(crate) fn take_expiring_rule(&self) -> Option<String> {
+        lock(&self.expiring_rule).take()
     }
 
     pub(crate) fn traffic(&self) -> Traffic {

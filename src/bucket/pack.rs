@@ -5,7 +5,7 @@
 
 use crate::copy::{Entries, find, is_copied};
 use crate::service::Tag;
-use crate::{Store, lock};
+use crate::{Store, lock, probe};
 use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
@@ -32,6 +32,8 @@ pub(crate) struct Usage {
     has_deleted_records: bool,
     /// True if the key of the pack is gone, because the metadata was replaced or deleted.
     is_void: bool,
+    /// True if the metadata was deleted, so that nothing of the state may stay.
+    is_deleted: bool,
 }
 
 impl Usage {
@@ -59,8 +61,10 @@ impl Store {
             }
         }));
 
-        lock(&self.copy).prune(&directory, &listing);
-        lock(&self.usage).listed.insert(directory, listing.len());
+        if is_copied(&directory) {
+            lock(&self.copy).prune(&directory, &listing);
+            lock(&self.usage).listed.insert(directory, listing.len());
+        }
         Ok(listing)
     }
 
@@ -122,7 +126,11 @@ impl Store {
     }
 
     pub(crate) fn note_deleted(&self, key: &str) {
-        lock(&self.usage).is_void |= key == META;
+        if key == META {
+            let mut usage = lock(&self.usage);
+            usage.is_void = true;
+            usage.is_deleted = true;
+        }
         if is_copied(key) {
             lock(&self.copy).remove(key);
             let mut usage = lock(&self.usage);
@@ -142,6 +150,9 @@ impl Store {
 
     /// Writes the pack if that spares others many requests, or deletes one that is of no more use.
     pub(crate) async fn update_pack(&self) -> Result<(), Error> {
+        if lock(&self.usage).is_deleted {
+            self.requests.delete(probe::NOTE, None).await?;
+        }
         match self.next_pack() {
             Some(Update::Write(bytes)) => self.requests.put_cache(PACK, bytes).await,
             Some(Update::Delete) => drop(self.requests.delete(PACK, None).await?),

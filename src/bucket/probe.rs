@@ -12,6 +12,13 @@ use uuid::Uuid;
 /// The time for which the result of a probe is cached, in milliseconds.
 const GOOD_FOR: u64 = 3_600_000;
 
+/// The key under which the result of the last probe serves machines without a cache. The number
+/// names its encoding.
+pub(crate) const NOTE: &str = "cache/probe.1";
+
+/// The time of a probe in milliseconds, and what it has found unless it has failed.
+type ProbeResult = (i64, Option<Support>);
+
 /// The ways in which usable stores differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Support {
@@ -27,10 +34,16 @@ impl Store {
     /// Returns the result of a recent probe, or of a new one.
     pub(crate) async fn support(&self) -> Result<Support, Error> {
         let find = || async {
-            match self.cached_support() {
-                Some(support) => Ok(support),
-                None => self.probe().await,
+            if let Some(support) = self.cached_support() {
+                return Ok(support);
             }
+            if let Some(support) = self.noted_support().await {
+                return Ok(support);
+            }
+
+            let support = self.probe().await?;
+            self.leave_note(support).await;
+            Ok(support)
         };
         self.support.get_or_try_init(find).await.copied()
     }
@@ -46,8 +59,31 @@ impl Store {
 
     fn cached_support(&self) -> Option<Support> {
         let bytes = std::fs::read(self.support_file()?).ok()?;
-        let (at, support): (i64, Option<Support>) = postcard::from_bytes(&bytes).ok()?;
+        self.if_recent(postcard::from_bytes(&bytes).ok()?)
+    }
+
+    /// Returns what another machine has found. A copy of the bucket on another store has the note
+    /// too, so that names the endpoint.
+    async fn noted_support(&self) -> Option<Support> {
+        let bytes = self.requests.get_cache(NOTE).await?;
+        let (store, result): (String, ProbeResult) = postcard::from_bytes(&bytes).ok()?;
+        let support = self
+            .if_recent(result)
+            .filter(|_| store == self.requests.cache_name(false))?;
+        self.cache(result);
+        Some(support)
+    }
+
+    fn if_recent(&self, (at, support): ProbeResult) -> Option<Support> {
         support.filter(|_| self.options.clock.now().unix_ms().abs_diff(at) < GOOD_FOR)
+    }
+
+    fn cache(&self, result: ProbeResult) {
+        if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
+            && let Err(error) = write_file(&file, |file| file.write_all(&bytes))
+        {
+            tracing::debug!(%error, "the next command probes the store again");
+        }
     }
 
     pub(crate) async fn probe(&self) -> Result<Support, Error> {
@@ -55,13 +91,22 @@ impl Store {
         let found = self.try_conditions(&key).await;
         let cleared = self.requests.delete(&key, None).await;
         let found = found.and_then(|support| cleared.map(|_| support));
-        let result = (self.options.clock.now().unix_ms(), found.as_ref().ok());
-        if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
-            && let Err(error) = write_file(&file, |file| file.write_all(&bytes))
-        {
-            tracing::debug!(%error, "the next command probes the store again");
+
+        self.cache((
+            self.options.clock.now().unix_ms(),
+            found.as_ref().ok().copied(),
+        ));
+        if matches!(found, Err(Error::Unfit { .. })) {
+            self.requests.delete(NOTE, None).await.ok();
         }
         found
+    }
+
+    async fn leave_note(&self, support: Support) {
+        let result: ProbeResult = (self.options.clock.now().unix_ms(), Some(support));
+        if let Ok(note) = postcard::to_allocvec(&(self.requests.cache_name(false), result)) {
+            self.requests.put_cache(NOTE, note).await;
+        }
     }
 
     async fn try_conditions(&self, key: &str) -> Result<Support, Error> {

@@ -11,10 +11,10 @@ use crate::failure::{Cause, Failure, TRY_LATER};
 use crate::meter::Meter;
 use crate::s3::{JsonCall, S3, Surroundings};
 use crate::secrets::Secrets;
-use crate::service::{Deleted, Fetched, Guard, IfMatch, Listed, Service, Tag};
+use crate::service::{Change, Deleted, Fetched, Guard, IfMatch, Listed, Service, Tag};
 use pravo_model::meta::Cloud;
 use pravo_model::{BucketLocation, ClockAndRng, hash};
-use pravo_store::{Error, Patience, Retry, SHORT_WAIT};
+use pravo_store::{Error, Retry, RetryBudget, SHORT_WAIT};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -30,10 +30,6 @@ const FEW_ATTEMPTS: u32 = 4;
 /// The maximum number of times that a request reloads expired credentials.
 const RENEWALS: u32 = 3;
 
-/// The maximum number of times that a write waits for a rate limit, which is about three minutes.
-/// Google takes one write a second to an object, and many applies may queue for the outputs.
-const THROTTLES: u32 = 120;
-
 /// The attempt after which the pauses of an apply stop growing, at about two seconds. So it soon
 /// notices both an interrupt and the end of an outage.
 const LAST_GROWING_PAUSE: u32 = 8;
@@ -46,7 +42,7 @@ pub(crate) struct Requests {
     secrets: Secrets,
     clock: Arc<dyn ClockAndRng>,
     attempts: u32,
-    patience: Patience,
+    retry_budget: RetryBudget,
     has_given_up: AtomicBool,
 }
 
@@ -81,7 +77,7 @@ impl Requests {
             secrets,
             clock: Arc::clone(&options.clock),
             attempts: options.attempts.unwrap_or(ATTEMPTS),
-            patience: options.patience.clone(),
+            retry_budget: options.retry_budget.clone(),
             has_given_up: AtomicBool::new(false),
         })
     }
@@ -99,6 +95,17 @@ impl Requests {
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Error> {
         let full_key = self.full_key(key);
         self.repeat("read", key, |_| self.service.get(&full_key))
+            .await
+    }
+
+    /// Reads an object, unless it still has this tag.
+    pub(crate) async fn get_if_changed(
+        &self,
+        key: &str,
+        tag: &Tag,
+    ) -> Result<Change<Fetched>, Error> {
+        let full_key = self.full_key(key);
+        self.repeat("read", key, |_| self.service.get_if_changed(&full_key, tag))
             .await
     }
 
@@ -211,8 +218,7 @@ impl Requests {
         Ok((all, directories))
     }
 
-    /// Sends a request until it succeeds or is given up. `send` gets the number of the attempt,
-    /// which leaves out those that a rate limit has refused.
+    /// Sends a request until it succeeds or is given up. `send` gets the number of the attempt.
     async fn repeat<T, F>(&self, verb: &str, key: &str, send: impl Fn(u32) -> F) -> Result<T, Error>
     where
         F: Future<Output = Result<T, Failure>>,
@@ -220,12 +226,11 @@ impl Requests {
         let sent_at = self.clock.now();
         let mut attempt = 1;
         let mut renewals = 0;
-        let mut throttles = 0;
         loop {
             let Failure { cause, text } = match Box::pin(self.attempt(send(attempt))).await {
                 Ok(answer) => {
                     self.has_given_up.store(false, Ordering::Relaxed);
-                    self.patience.note_answer(attempt > 1);
+                    self.retry_budget.note_answer(attempt > 1);
                     return Ok(answer);
                 }
                 Err(failure) => failure,
@@ -233,15 +238,6 @@ impl Requests {
             let text = self.secrets.mask(text);
             tracing::debug!(verb, key, attempt, text, "a request failed");
 
-            if cause == Cause::Throttled
-                && throttles < THROTTLES
-                && !self.has_given_up.load(Ordering::Relaxed)
-            {
-                // The pauses grow from a third of a second to just over one.
-                self.pause(5 + (throttles / 2).min(2)).await;
-                throttles += 1;
-                continue;
-            }
             let lasting = match cause {
                 Cause::Denied => Some(io::ErrorKind::PermissionDenied),
                 Cause::NoBucket => Some(pravo_store::Error::MISSING_BUCKET),
@@ -251,9 +247,11 @@ impl Requests {
                 return Err(self.io_error(verb, key, io::Error::new(kind, text)));
             }
 
-            let retry = if matches!(cause, Cause::Temporary | Cause::Throttled) {
+            let may_pass = cause == Cause::Temporary
+                || cause == Cause::Full && self.retry_budget.has_results();
+            let retry = if may_pass {
                 let problem = self.failed(verb, key, text.trim_end_matches(TRY_LATER));
-                self.patience
+                self.retry_budget
                     .after_failure(sent_at, self.clock.now(), &problem.to_string())
             } else {
                 Retry::AsUsual
@@ -286,7 +284,7 @@ impl Requests {
         loop {
             match tokio::time::timeout(SHORT_WAIT, &mut request).await {
                 Ok(answer) => return answer,
-                Err(_) if self.patience.has_run_out() => {
+                Err(_) if self.retry_budget.has_run_out() => {
                     return Err(Failure::temporary("the store does not answer"));
                 }
                 Err(_) => {}
@@ -297,11 +295,11 @@ impl Requests {
     /// Returns true if a failed request should be retried, given the attempts and renewals so far.
     fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
         let can_pass = match cause {
-            Cause::Denied | Cause::NoBucket | Cause::Permanent => false,
+            Cause::Denied | Cause::Full | Cause::NoBucket | Cause::Permanent => false,
             // Credentials that expire during a long wait still get their first renewal.
             Cause::Expired if renewals == 0 && attempt > self.attempts => return true,
             Cause::Expired => renewals < RENEWALS,
-            Cause::NoCredentials | Cause::Temporary | Cause::Throttled => true,
+            Cause::NoCredentials | Cause::Temporary => true,
         };
         let is_down = self.meter.clock().is_none() || self.has_given_up.load(Ordering::Relaxed);
         can_pass && attempt < self.attempts && (!is_down || attempt < FEW_ATTEMPTS)

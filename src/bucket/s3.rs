@@ -8,20 +8,22 @@ pub(crate) use client::{AwsLogin, Surroundings};
 
 pub(crate) use client::JsonCall;
 
-use crate::failure::{Cause, Failure, in_time};
+use crate::failure::{Cause, Failure, Meaning, in_time};
 use crate::lock;
 use crate::meter::Meter;
 use crate::secrets::Secrets;
-use crate::service::{Deleted, Fetched, Guard, IfMatch, Listed, Page, Tag};
+use crate::service::{Change, Deleted, Fetched, Guard, IfMatch, Listed, Page, Tag};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::{BuildError, ProvideErrorMetadata, SdkError};
-use aws_sdk_s3::operation::get_object::GetObjectError;
+use aws_sdk_s3::operation::get_object::builders::GetObjectFluentBuilder;
+use aws_sdk_s3::operation::get_object::{GetObjectError, GetObjectOutput};
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::connect;
-use failure::{needing, status};
+use failure::{meaning, needing, status};
 use md5::{Digest, Md5};
 use pravo_model::BucketLocation;
+use pravo_store::{META, RECORDS};
 use std::sync::Mutex;
 
 /// The name of the metadata that holds the nonce of a write.
@@ -62,15 +64,40 @@ impl S3 {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Failure> {
-        let request = self
-            .client()?
-            .get_object()
-            .bucket(&self.location.bucket)
-            .key(key);
-        let answer = match in_time(0, request.send()).await? {
-            // Any other 404, as of a missing bucket or a proxy, says nothing of the object.
-            Err(error) if error.code() == Some("NoSuchKey") => return Ok(None),
-            Err(error) if status(&error) == Some(403) => {
+        let answer = in_time(0, self.get_request(key)?.send()).await?;
+        self.fetched(key, answer).await
+    }
+
+    /// Reads an object, unless it still has this tag.
+    pub(crate) async fn get_if_changed(
+        &self,
+        key: &str,
+        tag: &Tag,
+    ) -> Result<Change<Fetched>, Failure> {
+        let condition = IfMatch { tag, quoted: true }.header();
+        let request = self.get_request(key)?.if_none_match(condition);
+        let fetched = match in_time(0, request.send()).await? {
+            Err(error) if status(&error) == Some(304) => return Ok(Change::Unchanged),
+            // Some stores know this condition only on writes.
+            Err(error) if matches!(status(&error), Some(412 | 501)) => self.get(key).await?,
+            answer => self.fetched(key, answer).await?,
+        };
+        Ok(Change::Changed(fetched))
+    }
+
+    fn get_request(&self, key: &str) -> Result<GetObjectFluentBuilder, Failure> {
+        let request = self.client()?.get_object();
+        Ok(request.bucket(&self.location.bucket).key(key))
+    }
+
+    async fn fetched(
+        &self,
+        key: &str,
+        answer: Result<GetObjectOutput, SdkError<GetObjectError>>,
+    ) -> Result<Option<Fetched>, Failure> {
+        let answer = match answer {
+            Err(error) if meaning(&error) == Some(Meaning::Missing) => return Ok(None),
+            Err(error) if meaning(&error) == Some(Meaning::Failed(Cause::Denied)) => {
                 return self.after_denied_read(key, error).await;
             }
             answer => answer.map_err(needing("s3:GetObject"))?,
@@ -142,10 +169,20 @@ impl S3 {
             };
         }
 
-        match in_time(bytes.len(), request.send()).await? {
-            Err(error) if is_lost_race(status(&error), error.code()) => Ok(None),
-            answer => Tag::answered(answer.map_err(needing(RIGHT_TO_WRITE))?.e_tag()).map(Some),
+        let answer = match in_time(bytes.len(), request.send()).await? {
+            Err(error) if is_lost_race(&error) => return Ok(None),
+            answer => answer.map_err(needing(RIGHT_TO_WRITE))?,
+        };
+        if let Some(expiration) = answer.expiration().filter(|_| self.has_to_last(key)) {
+            self.meter.note_expiration(expiration);
         }
+        Tag::answered(answer.e_tag()).map(Some)
+    }
+
+    /// Returns true for the objects of a state that may go unwritten for years.
+    fn has_to_last(&self, key: &str) -> bool {
+        let own = key.strip_prefix(&self.location.prefix).unwrap_or(key);
+        own == META || own.starts_with(RECORDS)
     }
 
     pub(crate) async fn delete(
@@ -162,7 +199,7 @@ impl S3 {
 
         match in_time(0, request.send()).await? {
             Ok(_) => Ok(Deleted::Yes),
-            Err(error) if is_lost_race(status(&error), error.code()) => Ok(Deleted::No),
+            Err(error) if is_lost_race(&error) => Ok(Deleted::No),
             Err(error) if status(&error) == Some(501) && condition.is_some() => {
                 Ok(Deleted::Unsupported)
             }
@@ -258,8 +295,9 @@ fn right_to_list(prefix: &str) -> String {
     format!("s3:ListBucket on the bucket, with no s3:prefix that excludes {prefix:?}")
 }
 
-fn is_lost_race(status: Option<u16>, code: Option<&str>) -> bool {
-    matches!(status, Some(409 | 412)) || code == Some("NoSuchKey")
+/// A condition on the tag of a missing object does not hold either.
+fn is_lost_race<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
+    matches!(meaning(error), Some(Meaning::LostRace | Meaning::Missing))
 }
 
 fn size(stated: Option<i64>) -> usize {

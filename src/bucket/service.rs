@@ -28,6 +28,19 @@ impl Service {
         }
     }
 
+    /// Reads an object, unless it still has this tag.
+    pub(crate) async fn get_if_changed(
+        &self,
+        key: &str,
+        tag: &Tag,
+    ) -> Result<Change<Fetched>, Failure> {
+        match self {
+            Self::S3(s3) => s3.get_if_changed(key, tag).await,
+            Self::Blobs(blobs) if blobs.has_tag(key, tag).await? => Ok(Change::Unchanged),
+            Self::Blobs(blobs) => blobs.get(key).await.map(Change::Changed),
+        }
+    }
+
     /// Writes an object. Returns no tag if the condition does not hold.
     pub(crate) async fn put(
         &self,
@@ -138,6 +151,14 @@ pub(crate) struct Fetched {
     pub(crate) tag: Tag,
     /// The nonce, if it came with the body. `Requests::nonce` finds it on any store.
     pub(crate) nonce: Option<String>,
+}
+
+/// The answer to a read of an object whose last version is known.
+pub enum Change<T> {
+    /// It still has that version, and was not sent.
+    Unchanged,
+    /// The object as it is now, unless it is missing.
+    Changed(Option<T>),
 }
 
 /// An entry of a listing.

@@ -9,7 +9,7 @@
 use crate::freed::LOCKS;
 use crate::service::{Deleted, Fetched, IfMatch, Listed, Tag};
 use crate::{AT_ONCE, Store, lock};
-use pravo_store::{Error, META, PLANS, RECORDS, Version, WriteOutcome};
+use pravo_store::{Error, META, Object, PLANS, RECORDS, Version, WriteOutcome};
 use uuid::Uuid;
 
 /// The body of an object that counts as deleted.
@@ -27,6 +27,14 @@ const MAX_IN_BULK: usize = 1000;
 impl Fetched {
     pub(crate) fn is_free(&self) -> bool {
         self.bytes == FREE
+    }
+
+    /// Returns the object, unless it counts as deleted.
+    pub(crate) fn into_object(self) -> Option<Object> {
+        (!self.is_free()).then(|| Object {
+            version: self.tag.version(),
+            bytes: self.bytes,
+        })
     }
 }
 

@@ -17,7 +17,7 @@ mod specification;
 mod state_edit;
 mod upstream;
 
-pub(crate) use kind::{CloudWorkspaces, FolderFacts, RootKind};
+pub(crate) use kind::{CloudWorkspaces, EarlyState, FolderFacts, RootKind};
 pub(crate) use plugins::RunPlugins;
 pub(crate) use state_edit::StateEdit;
 pub(crate) use upstream::{UpstreamState, name_of};

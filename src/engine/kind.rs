@@ -173,11 +173,18 @@ impl Context {
             local_file::require_regular(&self.storage, place)?;
         }
 
-        let (state, seal) = self.storage.open_with_seal(&settings.state)?;
+        // A run opens its state right after the load, which has read the metadata already.
+        let early = self.folder().and_then(|it| it.take_early_state());
+        let early = early.filter(|it| declared.is_some() && it.location == settings.state);
+        let is_only_state = early.as_ref().is_some_and(|it| it.is_only_state);
+        let (state, seal) = match early {
+            Some(early) => self.storage.open_seal(&settings.state, early.state)?,
+            None => self.storage.open_with_seal(&settings.state)?,
+        };
         let stored = OpenedState::stored(state, seal);
         match self.folder().zip(settings.backend.as_ref()) {
             Some((folder, backend)) => {
-                folder.take_over_if_due(stored, backend, settings, access, declared)
+                folder.take_over_if_due(stored, backend, settings, access, declared, is_only_state)
             }
             None if settings.publish_tfstate == Some(true) && access == StateAccess::Write => {
                 Err(Error::failed(format!(

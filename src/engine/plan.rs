@@ -123,6 +123,7 @@ impl Planned {
         options: &PlanOptions,
         earlier: EarlierRounds,
     ) -> Result<Self, Error> {
+        context.storage.watch_outages(&options.cancel);
         context.start_collecting_warnings();
         let mut given_rules = policies::load_given(&context, &options.policies)?;
         given_rules.extend_from_slice(&earlier.rules);
@@ -377,6 +378,7 @@ impl Planned {
             &self.context,
             &self.run.locker,
             &self.run.baseline,
+            self.run.plan_catalog.take(),
             &self.document,
         );
     }

@@ -48,7 +48,7 @@ use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE, Tfstate};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Locker;
-use pravo_store::plans::Baseline;
+use pravo_store::plans::{Baseline, PlanCatalog};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -90,6 +90,8 @@ pub(crate) struct Run {
     cancel: CancelToken,
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
+    /// The stored plans, if they have been read together with the policies.
+    pub(crate) plan_catalog: RefCell<Option<PlanCatalog>>,
     /// The rules that an earlier round of this command has recorded, which do not check its rest.
     pub(crate) rules_not_yet_in_force: Vec<Rule>,
     /// The values that the specification read from this machine.
@@ -258,6 +260,7 @@ impl Run {
             lock_timeout,
             cancel: cancel.clone(),
             policies: RefCell::default(),
+            plan_catalog: RefCell::default(),
             rules_not_yet_in_force: Vec::new(),
             inputs,
             plan_with_moved_records,
@@ -541,7 +544,7 @@ fn with_project_options(context: &Context, options: Options) -> Options {
         tags: context.tags.clone(),
         inject_vars: context.inject_vars,
         local_exec: context.local_exec(),
-        patience: context.storage.patience(),
+        retry_budget: context.storage.retry_budget(),
         ..options
     }
 }

@@ -50,6 +50,7 @@ fn apply(
 ) -> Result<Applied, Error> {
     let project = &project.for_one_command();
     let context = &Context::begin_job(project, options.sequence);
+    context.storage.watch_outages(&options.cancel);
     let mut request = Request {
         options: options.clone(),
         given_rules: policies::load_given(context, &options.policies)?,

@@ -15,7 +15,7 @@ pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
 };
-pub use tfstate_sync::{Confirmation, Publishing, TfstateSync};
+pub use tfstate_sync::{Confirmation, Publishing, StoredVersion, TfstateSync};
 
 use crate::json::{Fields, Writer};
 use crate::{ClockAndRng, OutputNames, Time, holder};

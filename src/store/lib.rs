@@ -8,7 +8,7 @@
 //! - [`Locker`] takes, renews and releases locks and reservations, and makes manual edits such as
 //!   [`Locker::move_records`].
 //! - [`plans`] handles stored plans, their claims and their garbage collection.
-//! - [`Patience`] lets an apply wait for a backend that is down, and [`recovery`] saves writes
+//! - [`RetryBudget`] lets an apply wait for a backend that is down, and [`recovery`] saves writes
 //!   that failed to a file.
 //! - [`Processes`] checks if the process behind a lock is still running.
 
@@ -23,15 +23,16 @@ mod locks;
 mod memory;
 mod mutex;
 mod objects;
-mod patience;
 pub mod plans;
 mod process;
 pub mod recovery;
+mod retry_budget;
 mod seal;
 mod state;
 #[cfg(test)]
 mod testing;
 
+pub use backoff::Backoff;
 pub use copy::{CopyReport, Overwrite};
 pub use dir::{DirStore, IndexOptions};
 pub use edit::moves;
@@ -47,12 +48,12 @@ pub use objects::{
     Durability, IndexedRecords, ListedObject, Object, ObjectStore, StoreFuture, Version,
     WriteOutcome,
 };
-pub use patience::{Patience, Retry, SHORT_WAIT, Waiter};
 pub use process::{Processes, SystemProcesses};
+pub use retry_budget::{Retry, RetryBudget, SHORT_WAIT, Waiter};
 pub use seal::Seal;
 pub use state::{
-    History, LastMeta, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES,
-    Problem, RECORDS, Records, State, VerifyFinding, VerifyReport, Versioned, address_of,
+    History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES, Problem,
+    RECORDS, Records, SealUnchanged, State, VerifyFinding, VerifyReport, Versioned, address_of,
     read_meta,
 };
 

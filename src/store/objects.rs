@@ -159,7 +159,7 @@ pub trait ObjectStore: Send + Sync + 'static {
         })
     }
 
-    /// Lists the records or the stored plans for [`ObjectStore::get_listed`].
+    /// Lists a directory with the version of each object, if the backend tells it.
     fn list_versions<'a>(&'a self, directory: &'a str) -> StoreFuture<'a, Vec<ListedObject>> {
         Box::pin(async move {
             let keys = self.list(directory).await?.into_iter();

@@ -20,13 +20,14 @@ mod records;
 #[cfg(test)]
 mod tests;
 mod transactions;
+pub(crate) mod update;
 mod verify;
 mod written;
 
 pub use damage::address_of;
 pub use history::History;
 pub use log_cursor::LogCursor;
-pub use meta::{LastMeta, read_meta};
+pub use meta::read_meta;
 pub use policies::POLICIES;
 pub(crate) use policies::policy_key;
 pub use records::Records;
@@ -35,10 +36,11 @@ pub use transactions::OpenTransaction;
 pub use verify::{Problem, VerifyFinding, VerifyReport};
 
 use crate::{Durability, Error, Object, ObjectStore, Version, WriteOutcome};
-use meta::{find_meta, make_meta};
+use meta::{find_meta, make_meta, read_stored_meta};
 use pravo_model::{ClockAndRng, Meta};
+use std::collections::HashMap;
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 /// The key of the state's metadata.
 pub const META: &str = "meta.json";
@@ -58,6 +60,9 @@ pub const PLANS: &str = "plans/";
 /// The number of objects that are read before any of them is parsed.
 const READ_BATCH: usize = 512;
 
+/// The proof that a state has just been found with the seal that it was opened with.
+pub struct SealUnchanged(());
+
 /// An opened state. Cloning it is cheap.
 #[derive(Clone)]
 pub struct State {
@@ -67,6 +72,10 @@ pub struct State {
     /// Set once this command has raised the format for records with groups.
     allows_groups: Arc<tokio::sync::OnceCell<()>>,
     written: Arc<written::Written>,
+    /// The metadata as this command has last read or written it.
+    last_meta: Arc<Mutex<Option<Object>>>,
+    /// The locks that this command has read, by their keys.
+    pub(crate) read_locks: Arc<Mutex<HashMap<String, Object>>>,
 }
 
 impl State {
@@ -76,14 +85,31 @@ impl State {
     /// Fails if the format is newer, the metadata is damaged or missing beside records, or the
     /// backend can't be read.
     pub async fn open_read(objects: Arc<dyn ObjectStore>) -> Result<Self, Error> {
-        let meta = find_meta(objects.as_ref()).await?;
-        Ok(Self {
+        let stored = find_meta(objects.as_ref()).await?;
+        Ok(Self::with_meta(objects, stored))
+    }
+
+    /// Opens a state that has metadata, with one request. Unlike [`State::open_read`], this does
+    /// not notice the loss of the metadata.
+    ///
+    /// # Errors
+    /// Fails if that can't be read, is damaged or has a newer format.
+    pub async fn open_existing(objects: Arc<dyn ObjectStore>) -> Result<Option<Self>, Error> {
+        let stored = read_stored_meta(objects.as_ref()).await?;
+        Ok(stored.map(|it| Self::with_meta(objects, Some(it))))
+    }
+
+    fn with_meta(objects: Arc<dyn ObjectStore>, stored: Option<(Meta, Object)>) -> Self {
+        let (meta, object) = stored.unzip();
+        Self {
             objects,
             meta: meta.map(Arc::new),
             writable: false,
             allows_groups: Arc::default(),
             written: Arc::default(),
-        })
+            last_meta: Arc::new(object.into()),
+            read_locks: Arc::default(),
+        }
     }
 
     /// Opens a state for writing, and creates it if needed.
@@ -214,16 +240,19 @@ impl State {
     /// Refuses to write in the clear to a state that was sealed after this command opened it.
     /// A plan can wait at its prompt while a colleague runs `protect init`. Its apply has no key,
     /// and would put readable secrets beside the encrypted ones.
-    pub(crate) async fn refuse_if_sealed_since(&self) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// Also fails if the metadata can't be read.
+    pub async fn refuse_if_sealed_since(&self) -> Result<SealUnchanged, Error> {
         if self.is_sealed() {
-            return Ok(());
+            return Ok(SealUnchanged(()));
         }
 
         let current = read_meta(self.objects.as_ref()).await?;
         if current.is_some_and(|meta| meta.sealed) {
             return Err(self.unfit("was sealed in the meantime; run the command again"));
         }
-        Ok(())
+        Ok(SealUnchanged(()))
     }
 
     /// Fails if the state was opened only for reading.

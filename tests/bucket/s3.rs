@@ -52,6 +52,11 @@ impl Store {
         {
             return Some(Response::error(403, "AccessDenied"));
         }
+        if let (Some(known), "GET") = (request.header("if-none-match"), request.method.as_str()) {
+            let is_same =
+                found.is_some_and(|it| it.tag.trim_matches('"') == known.trim_matches('"'));
+            return is_same.then(|| Response::new(304));
+        }
         if request.header("if-none-match").is_some() {
             return (found.is_some() && !self.has(Quirk::IgnoresIfNoneMatch)).then_some(failed);
         }

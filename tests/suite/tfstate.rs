@@ -2,6 +2,7 @@
 
 mod by_default;
 mod contents;
+mod cost;
 mod dynamodb;
 mod encrypted;
 mod histories;

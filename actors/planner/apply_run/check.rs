@@ -20,16 +20,20 @@ pub(super) struct CheckedRecords {
 
 impl ApplyRun<'_> {
     /// Reads the records, and returns them. Fails if the plan is stale.
-    pub(super) async fn check_plan(&mut self) -> Result<CheckedRecords, RunError> {
-        // The locks are checked first, so that an apply which ends in between shows in the records.
-        self.check_other_applies().await?;
-        if let Some(LastCheck(check)) = self.last_check.take() {
+    pub(super) async fn check_plan(
+        &self,
+        last_check: Option<LastCheck>,
+    ) -> Result<CheckedRecords, RunError> {
+        let of_caller = async {
+            let Some(LastCheck(check)) = last_check else {
+                return Ok(());
+            };
             let checked = tokio::task::spawn_blocking(check).await;
-            checked.map_err(|_| actor_ended("the check of other roots"))??;
-        }
+            checked.map_err(|_| actor_ended("the check of other roots"))?
+        };
+        let (checked, stored) = tokio::join!(of_caller, self.read_under_locks());
+        checked?;
 
-        let (policies, stored) = tokio::join!(self.check_policies(), self.read_records());
-        policies?;
         let stored = stored?;
         let mut planned = stored.clone();
         moves::as_planned(&mut planned, &self.plan.carried);
@@ -76,6 +80,16 @@ impl ApplyRun<'_> {
             ));
         }
         Ok(CheckedRecords { stored, planned })
+    }
+
+    /// Checks the other applies and the policies, and reads the records.
+    async fn read_under_locks(&self) -> Result<Records, RunError> {
+        // The locks are checked first, so that an apply which ends in between shows in the records.
+        self.check_other_applies().await?;
+
+        let (policies, stored) = tokio::join!(self.check_policies(), self.read_records());
+        policies?;
+        Ok(stored?)
     }
 
     /// Returns what this part of the plan expects. Only a saved plan has the digests to judge a

@@ -72,6 +72,7 @@ impl ApplyRun<'_> {
             .locker
             .acquire_all_with(&addresses, &options, on_wait)
             .await;
+        self.is_intent_checked = started.elapsed() < lock_timeout;
         if started.elapsed() > LONG_WAIT {
             context.nodes.providers.stop_all().await;
         }
@@ -91,8 +92,15 @@ impl ApplyRun<'_> {
         let count = self.tasks.len();
         context.progress.emit(Event::LocksAcquired { count });
         let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
-        let (patience, planner) = (context.patience.clone(), context.lost_locks.clone());
-        self.locks = Lock::start_all(held, locker, clock, patience, planner, Arc::clone(spelling));
+        let (retry_budget, planner) = (context.retry_budget.clone(), context.lost_locks.clone());
+        self.locks = Lock::start_all(
+            held,
+            locker,
+            clock,
+            retry_budget,
+            planner,
+            Arc::clone(spelling),
+        );
         Ok(())
     }
 
@@ -169,7 +177,7 @@ impl ApplyRun<'_> {
 
     /// Fails if a running apply destroys what this one builds on, or builds on what it destroys.
     pub(super) async fn check_other_applies(&self) -> Result<(), RunError> {
-        if self.intent.is_empty() {
+        if self.intent.is_empty() || self.is_intent_checked {
             return Ok(());
         }
         let locker = &self.context.locker;

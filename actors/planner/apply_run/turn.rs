@@ -132,7 +132,10 @@ pub(super) async fn take(
     // there before the plan read the state, that is ruled out.
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
     let applies_in_parts = job_order.applies_in_parts(lock_timeout);
-    if !may_have_missed && !applies_in_parts {
+
+    // A plan that has just found no other apply needs no second look. The locks find a later one.
+    let is_alone = later.is_none() && context.has_planned_alone.get();
+    if !may_have_missed && (!applies_in_parts || is_alone) {
         return Ok(ApplyTurn::Whole);
     }
 

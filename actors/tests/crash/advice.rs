@@ -16,7 +16,7 @@ use crate::{Applied, ApplyOptions, ErrorKind, Options, RunError, StateParts, rec
 use pravo_model::{Data, HostId, Spelling};
 use pravo_plan::saved::{PlanInputs, SavedPlanData};
 use pravo_store::recovery::{PutBack, Recovery};
-use pravo_store::{Locker, Patience, Processes, UnlockOutcome, block_on, moves};
+use pravo_store::{Locker, Processes, RetryBudget, UnlockOutcome, block_on, moves};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::Arc;
@@ -268,13 +268,13 @@ impl<'a> Story<'a> {
         if let Some(part) = &part {
             moves::as_planned(&mut loaded.records, &part.plan.carried);
         }
-        let patience = Patience::default();
+        let retry_budget = RetryBudget::default();
         let findings = Findings {
             deciding_values: part.as_ref().map(|it| it.plan.deciding_values.clone()),
             ..Findings::default()
         };
         let options = Options {
-            patience: patience.clone(),
+            retry_budget: retry_budget.clone(),
             ..self.world.options(false)
         };
         let running = self.world.start_as(
@@ -293,7 +293,7 @@ impl<'a> Story<'a> {
         };
         self.warnings.extend(plan.warnings.clone());
 
-        trouble::arrange(troubles, &self.world, life, &session, &patience);
+        trouble::arrange(troubles, &self.world, life, &session, &retry_budget);
         let options = ApplyOptions {
             later,
             ..ApplyOptions::default()

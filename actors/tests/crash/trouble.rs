@@ -7,7 +7,7 @@ use crate::testing::cloud::Mishap;
 use crate::testing::dice::Dice;
 use crate::testing::mortal::{Downtime, Life};
 use pravo_model::ClockAndRng;
-use pravo_store::{Patience, Waiter};
+use pravo_store::{RetryBudget, Waiter};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -79,19 +79,19 @@ pub(super) fn arrange(
     world: &World,
     life: &Life,
     session: &Arc<Session>,
-    patience: &Patience,
+    retry_budget: &RetryBudget,
 ) {
     let user = Arc::new(User::default());
-    patience.begin(user.clone());
+    retry_budget.begin(user.clone());
 
     for &(step, trouble) in troubles {
         let clock = Arc::clone(&world.clock);
-        let lose_backend = |seconds, patience, takes_writes| {
+        let lose_backend = |seconds, retry_budget, takes_writes| {
             life.after(step, move |life| {
                 life.lose_backend(Downtime {
                     until: clock.now() + Duration::from_secs(seconds),
                     clock,
-                    patience,
+                    retry_budget,
                     takes_writes,
                 });
             });
@@ -101,8 +101,8 @@ pub(super) fn arrange(
             Trouble::Outage {
                 seconds,
                 takes_writes,
-            } => lose_backend(seconds, patience.clone(), takes_writes),
-            Trouble::ExpiredKeys => lose_backend(1 << 20, Patience::default(), false),
+            } => lose_backend(seconds, retry_budget.clone(), takes_writes),
+            Trouble::ExpiredKeys => lose_backend(1 << 20, RetryBudget::default(), false),
             Trouble::PluginKilled => life.after(step, Life::kill_plugins),
             Trouble::Refusal(name, mishap) => world.cloud.mishap(name, mishap),
             Trouble::Signal => {

@@ -6,9 +6,8 @@ mod identity;
 
 use super::login::Grant;
 use super::settings::Settings;
-use super::transport::Verdict;
-use super::web::{Refusal, Web};
-use crate::failure::{Cause, Failure};
+use super::web::Web;
+use crate::failure::{Answer, Failure};
 use http::Request;
 use identity::Identity;
 use reqsign_azure_storage::Credential;
@@ -154,19 +153,13 @@ async fn fetch_key(
     }
 }
 
-pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
-    let advice = match (refusal.status, refusal.code.as_str()) {
-        (404, "BlobNotFound") if !is_listing => return Verdict::Missing,
-        (409, "BlobAlreadyExists") | (412, "ConditionNotMet") => return Verdict::LostRace,
+/// Says what to do about a failure that lasts.
+pub(super) fn advice(answer: Answer<'_>) -> &'static str {
+    match (answer.status, answer.code) {
         (401, _) | (403, "AuthenticationFailed") => {
-            return Verdict::Failed(
-                Cause::Expired,
-                "check that the credentials are for this account and have not expired",
-            );
+            "check that the credentials are for this account and have not expired"
         }
-        (_, "ContainerNotFound") => {
-            return Verdict::Failed(Cause::NoBucket, "create the container, as pravo never does");
-        }
+        (_, "ContainerNotFound") => "create the container, as pravo never does",
         (_, "KeyBasedAuthenticationNotPermitted") => "use an identity, and set use_azuread_auth",
         (_, "AuthorizationFailure") => "check the credentials, and the firewall of the account",
         (403, _) => {
@@ -175,6 +168,5 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
         }
         (409 | 412, _) => "remove any lease, snapshot or immutability policy from the blob",
         _ => "check the names of the account and the container, and the endpoint",
-    };
-    Verdict::Failed(Cause::of_refusal(refusal.status), advice)
+    }
 }

@@ -5,9 +5,8 @@ mod credentials;
 pub(super) use credentials::log_in;
 
 use super::settings::Settings;
-use super::transport::Verdict;
-use super::web::{Refusal, with_query};
-use crate::failure::{Cause, Failure};
+use super::web::with_query;
+use crate::failure::{Answer, Failure};
 use http::Method;
 use http::request::Parts;
 
@@ -62,36 +61,13 @@ pub(super) fn name_kms_key(settings: &Settings, request: &mut Parts) -> Result<(
     Ok(())
 }
 
-pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
-    // The error of a download is plain text without a code. Emulators say only "Not Found".
-    let message = &refusal.message;
-    let is_about_object = message.starts_with("No such object") || message == "Not Found";
-
-    // A policy of the organisation refuses a write with the status and the code of a lost race.
-    let is_about_policy = ["constraint", "polic"]
-        .iter()
-        .any(|it| message.contains(it));
-    let is_about_condition = refusal.code == "conditionNotMet" || message.contains("condition");
-
-    let advice = match refusal.status {
-        404 if is_about_object && !is_listing => return Verdict::Missing,
-        412 if is_about_condition && !is_about_policy => return Verdict::LostRace,
-        409 | 410 => return Verdict::Failed(Cause::Temporary, "try again later"),
-        401 => {
-            return Verdict::Failed(
-                Cause::Expired,
-                "renew the credentials, as with \"gcloud auth application-default login\"",
-            );
-        }
+/// Says what to do about a failure that lasts.
+pub(super) fn advice(answer: Answer<'_>) -> &'static str {
+    match answer.status {
+        401 => "renew the credentials, as with \"gcloud auth application-default login\"",
         403 => "pravo needs the role roles/storage.objectUser, on a bucket without retention",
-        404 => {
-            return Verdict::Failed(
-                Cause::NoBucket,
-                "check the name and the endpoint, or create the bucket, as pravo never does",
-            );
-        }
+        404 => "check the name and the endpoint, or create the bucket, as pravo never does",
         412 => "set kms_encryption_key if your organisation demands it",
         _ => "check the settings of the state",
-    };
-    Verdict::Failed(Cause::of_refusal(refusal.status), advice)
+    }
 }

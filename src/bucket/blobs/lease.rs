@@ -3,6 +3,7 @@
 use super::header;
 use super::transport::Transport;
 use crate::failure::Failure;
+use crate::service::Tag;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use http::Method;
 use http::request::Builder;
@@ -88,8 +89,13 @@ impl<'a> Lease<'a> {
         self.transport.send_own(request, &[], &[]).await.map(drop)
     }
 
-    /// Replaces the bytes of the blob. Returns false unless it had this tag.
-    pub(crate) async fn replace(&self, id: &str, bytes: &[u8], tag: &str) -> Result<bool, Failure> {
+    /// Replaces the bytes of the blob. Returns its new tag, unless it had another one.
+    pub(crate) async fn replace(
+        &self,
+        id: &str,
+        bytes: &[u8],
+        tag: &str,
+    ) -> Result<Option<Tag>, Failure> {
         let request = self
             .upload()
             .header("x-ms-lease-id", id)
@@ -100,7 +106,10 @@ impl<'a> Lease<'a> {
             .transport
             .send_own(request, bytes, &["ConditionNotMet"])
             .await?;
-        Ok(answer.status().is_success())
+        let is_done = answer.status().is_success();
+        is_done
+            .then(|| Tag::answered(super::header(&answer, "etag")))
+            .transpose()
     }
 
     async fn describe(&self, id: &str, holder: Option<&LockInfo>) -> Result<(), Failure> {

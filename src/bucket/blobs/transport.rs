@@ -1,13 +1,11 @@
 //! Authorises, sends and meters the requests of OpenDAL, and checks the answers.
-//!
-//! An object counts as missing, and a race as lost, only if the store says just that.
 
 use super::login::{Grant, Login};
 use super::settings::Settings;
 use super::web::{Refusal, Web};
 use super::{azure, google};
 use crate::Options;
-use crate::failure::{Cause, Failure};
+use crate::failure::{Api, Cause, Failure, Meaning};
 use crate::meter::Meter;
 use bytes::Bytes;
 use futures_util::stream;
@@ -22,16 +20,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The version of Azure's interface, for the requests that OpenDAL does not build.
 const AZURE_VERSION: &str = "2022-11-02";
-
-/// The meaning of an answer that is no success.
-pub(super) enum Verdict {
-    /// The object does not exist.
-    Missing,
-    /// The condition does not hold.
-    LostRace,
-    /// The request failed for this cause, and the text says what to do.
-    Failed(Cause, &'static str),
-}
 
 #[derive(Clone)]
 pub(super) struct Transport {
@@ -171,26 +159,30 @@ impl Transport {
     }
 
     fn error_of(&self, response: &Response<Bytes>, operation: Option<Operation>) -> Error {
-        let is_listing = operation == Some(Operation::List);
-        let is_change = matches!(operation, Some(Operation::Write | Operation::Delete));
-
         let refusal = Refusal::read(response);
-        let verdict = match refusal.status {
-            429 if is_change => Verdict::Failed(Cause::Throttled, "try again later"),
-            408 | 429 | 500 | 502..=504 => Verdict::Failed(Cause::Temporary, "try again later"),
-            _ if self.is_google() => google::judge(&refusal, is_listing),
-            _ => azure::judge(&refusal, is_listing),
-        };
-
-        match verdict {
-            Verdict::Missing => Error::new(ErrorKind::NotFound, "the object does not exist"),
-            Verdict::LostRace => {
-                Error::new(ErrorKind::ConditionNotMatch, "the condition does not hold")
+        let answer = refusal.answer(if self.is_google() {
+            Api::Google
+        } else {
+            Api::Azure
+        });
+        match answer.meaning() {
+            Meaning::Missing if operation != Some(Operation::List) => {
+                return Error::new(ErrorKind::NotFound, "the object does not exist");
             }
-            Verdict::Failed(cause, advice) => {
-                wrap(refusal.failure("the store", cause).with_advice(advice))
+            Meaning::LostRace => {
+                return Error::new(ErrorKind::ConditionNotMatch, "the condition does not hold");
             }
+            Meaning::Missing | Meaning::Failed(_) => {}
         }
+
+        let cause = answer.cause();
+        let advice = match cause {
+            Cause::Temporary => "try again later",
+            Cause::Full => "make room in the store",
+            _ if self.is_google() => google::advice(answer),
+            _ => azure::advice(answer),
+        };
+        wrap(refusal.failure("the store", cause).with_advice(advice))
     }
 }
 

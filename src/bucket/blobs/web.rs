@@ -1,6 +1,6 @@
 //! Sends HTTP requests to a store or to a service that hands out tokens, and reads their errors.
 
-use crate::failure::{Cause, Failure, describe, in_time};
+use crate::failure::{Answer, Api, Cause, Failure, describe, in_time};
 use crate::secrets::Secrets;
 use aws_types::os_shim_internal::Env;
 use bytes::Bytes;
@@ -107,12 +107,11 @@ impl Web {
             .send(request)
             .await
             .map_err(|failure| failure.with_context(&format!("cannot reach {host}")))?;
-        let cause = match response.status().as_u16() {
-            200..300 => return Ok(response),
-            408 | 429 | 500.. => Cause::Temporary,
-            _ => Cause::Permanent,
-        };
-        Err(Refusal::read(&response).failure(&host, cause))
+        if response.status().is_success() {
+            return Ok(response);
+        }
+        let refusal = Refusal::read(&response);
+        Err(refusal.failure(&host, refusal.answer(Api::Login).cause()))
     }
 
     /// Notes the secrets of a request, because an error may repeat them.
@@ -189,6 +188,15 @@ impl Refusal {
             refusal.code = code.to_owned();
         }
         refusal
+    }
+
+    pub(super) fn answer(&self, api: Api) -> Answer<'_> {
+        Answer {
+            api,
+            status: self.status,
+            code: &self.code,
+            message: &self.message,
+        }
     }
 
     pub(super) fn failure(&self, server: &str, cause: Cause) -> Failure {

@@ -10,7 +10,7 @@ use crate::s3::JsonCall;
 use crate::service::Tag;
 use crate::service::{Guard, Service};
 use pravo_model::terraform::LockInfo;
-use pravo_store::{Error, Version};
+use pravo_store::{Error, Version, WriteOutcome};
 
 /// The attribute of an item that describes a lock.
 const INFO: &str = "Info";
@@ -133,7 +133,7 @@ impl Bucket {
         .await
     }
 
-    /// Replaces a blob on Azure under its lease. Returns false unless it had this version.
+    /// Replaces a blob on Azure under its lease, if it has this version.
     ///
     /// # Errors
     /// Fails if the blob can't be written, or the lease was broken.
@@ -143,7 +143,7 @@ impl Bucket {
         text: String,
         over: Version,
         id: String,
-    ) -> Result<bool, Error> {
+    ) -> Result<WriteOutcome, Error> {
         self.run(async move |store| {
             let requests = &store.requests;
             let has_snapshots = requests.location.settings.is_on("snapshot");
@@ -154,7 +154,8 @@ impl Bucket {
                 }
                 lease.replace(&id, text.as_bytes(), over.as_str()).await
             };
-            requests.repeat("write", &key, replace).await
+            let tag = requests.repeat("write", &key, replace).await?;
+            Ok(tag.map_or(WriteOutcome::Refused, |it| WriteOutcome::Done(it.version())))
         })
         .await
     }

@@ -135,6 +135,8 @@ pub(crate) async fn connect(
         .force_path_style(location.path_style)
         // A retry by the SDK would report a write whose response was lost as a lost race.
         .retry_config(RetryConfig::disabled())
+        // A bucket with Object Lock demands one, whatever the environment says.
+        .request_checksum_calculation(RequestChecksumCalculation::WhenSupported)
         .interceptor(meter.clone())
         .interceptor(WriteHeaders::of(location));
     if let Some(endpoint) = &endpoint {

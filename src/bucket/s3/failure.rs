@@ -1,7 +1,7 @@
-//! Classifies the errors of the S3 SDK as temporary or permanent, and says what to do.
+//! Turns the errors of the S3 SDK into failures, and says what to do.
 
 use super::client::NO_CREDENTIALS;
-use crate::failure::{Cause, Failure, TRY_LATER, causes, describe};
+use crate::failure::{Answer, Api, Cause, Failure, Meaning, TRY_LATER, causes, describe};
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use std::error::Error;
 
@@ -10,48 +10,41 @@ const DENIED: &str = "; check the policy";
 
 impl Failure {
     /// Describes an answer: its code, the store's own message, and what to do.
-    fn of_s3_answer(status: u16, code: &str, message: &str, region: Option<&str>) -> Self {
+    fn of_s3_answer(answer: Answer<'_>, region: Option<&str>) -> Self {
+        let Answer {
+            status,
+            code,
+            message,
+            ..
+        } = answer;
+        let cause = answer.cause();
         let is_about_kms = code.starts_with("KMS.") || message.contains("kms:");
-        let (cause, advice) = match (status, code) {
-            (_, "ExpiredToken" | "TokenRefreshRequired") => (
-                Cause::Expired,
-                "; the credentials have expired, so renew them",
-            ),
-            (_, "RequestTimeTooSkewed") => (Cause::Expired, "; set the clock of this machine"),
-            (_, "NoSuchBucket") => (Cause::NoBucket, "; create the bucket, as pravo never does"),
-            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch" | "InvalidToken") => {
-                (Cause::Permanent, "; check the credentials")
+
+        let advice = match (cause, status, code) {
+            (Cause::Temporary, ..) => TRY_LATER,
+            (Cause::Full, ..) => "; make room in the store",
+            (Cause::NoBucket, ..) => "; create the bucket, as pravo never does",
+            (_, _, "RequestTimeTooSkewed") => "; set the clock of this machine",
+            (Cause::Expired, ..) => "; the credentials have expired, so renew them",
+            (_, _, "InvalidAccessKeyId" | "SignatureDoesNotMatch" | "InvalidToken") => {
+                "; check the credentials"
             }
-            (301 | 307, _) | (_, "AuthorizationHeaderMalformed") => {
+            (_, 301 | 307, _) | (_, _, "AuthorizationHeaderMalformed") => {
                 let region = region.unwrap_or("another region");
                 return Self::permanent(format!(
                     "the bucket is in {region}; set region in the settings of the state"
                 ));
             }
-            (_, "KMS.ThrottlingException") => (Cause::Temporary, TRY_LATER),
-            (400..500, _) if is_about_kms => (
-                Cause::of_refusal(status),
-                "; pravo needs kms:Decrypt and kms:GenerateDataKey on an enabled key",
-            ),
-            (403, _) if message.contains("s3:PutObject") && message.contains("explicit deny") => (
-                Cause::Permanent,
-                "; if the bucket demands encryption, set encrypt or kms_key_id in the settings of \
-                 the state",
-            ),
-            (401 | 403, _) => (Cause::Denied, DENIED),
-            (501, _) if message.contains("KMS") || message.contains("encryption") => (
-                Cause::Permanent,
-                "; the store can't encrypt, so set up its key service, or remove encrypt and \
-                 kms_key_id from the settings of the state",
-            ),
-            (501, _) => (
-                Cause::Permanent,
-                "; pravo needs a store with If-None-Match and If-Match on PUT",
-            ),
-            (408 | 429 | 500.., _) | (_, "RequestTimeout" | "SlowDown") => {
-                (Cause::Temporary, TRY_LATER)
+            (_, 400..=499, _) if is_about_kms => {
+                "; pravo needs kms:Decrypt and kms:GenerateDataKey on an enabled key"
             }
-            _ => (Cause::Permanent, "; check endpoint and path_style"),
+            (Cause::Denied, ..) => DENIED,
+            (_, 501, _) if message.contains("KMS") || message.contains("encryption") => {
+                "; the store can't encrypt, so set up its key service, or remove encrypt and \
+                 kms_key_id from the settings of the state"
+            }
+            (_, 501, _) => "; pravo needs a store with If-None-Match and If-Match on PUT",
+            _ => "; check endpoint and path_style",
         };
         Self {
             cause,
@@ -62,21 +55,14 @@ impl Failure {
 
 impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
     fn from(error: SdkError<E>) -> Self {
-        // An answer that breaks off has lost its code, without which a 404 or a 400 says nothing.
-        let is_whole = matches!(error, SdkError::ServiceError(_));
-        if let Some(answer) = error
-            .raw_response()
-            .filter(|answer| is_whole && !answer.status().is_success())
-        {
-            let region = answer.headers().get("x-amz-bucket-region");
-            return Self::of_s3_answer(
-                answer.status().as_u16(),
-                error.code().unwrap_or_default(),
-                error.message().unwrap_or_default(),
-                region,
-            );
+        if let Some(answer) = answer_of(&error) {
+            let headers = error.raw_response().map(|it| it.headers());
+            let region = headers.and_then(|it| it.get("x-amz-bucket-region"));
+            return Self::of_s3_answer(answer, region);
         }
+
         match causes(&error).find(|cause| cause.starts_with(NO_CREDENTIALS)) {
+            Some(text) if text.ends_with(TRY_LATER) => Self::temporary(text),
             Some(text) => Self {
                 cause: Cause::NoCredentials,
                 text,
@@ -84,6 +70,23 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
             None => Self::unreachable(&error, "AWS_CA_BUNDLE"),
         }
     }
+}
+
+/// Returns the answer of the store. One that breaks off has lost its code, without which a 404 or a
+/// 400 says nothing.
+fn answer_of<E: ProvideErrorMetadata>(error: &SdkError<E>) -> Option<Answer<'_>> {
+    let status = status(error).filter(|it| !(200..300).contains(it))?;
+    matches!(error, SdkError::ServiceError(_)).then(|| Answer {
+        api: Api::S3,
+        status,
+        code: error.code().unwrap_or_default(),
+        message: error.message().unwrap_or_default(),
+    })
+}
+
+/// Returns what the answer of the store means, if it has given one.
+pub(super) fn meaning<E: ProvideErrorMetadata>(error: &SdkError<E>) -> Option<Meaning> {
+    answer_of(error).map(Answer::meaning)
 }
 
 /// Returns a function that says which right a denied request needs.

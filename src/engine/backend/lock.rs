@@ -111,6 +111,14 @@ impl BackendLock {
         self.was_held
     }
 
+    /// Returns true if a read shows that the lock has the ID of `own`, or is unused and free.
+    pub(super) fn is_held_by(&self, storage: &Storage, own: &LockInfo) -> bool {
+        self.holder(storage).is_ok_and(|holder| match holder {
+            Some(holder) => holder.id == own.id,
+            None => !self.is_used(),
+        })
+    }
+
     /// Takes the lock, or checks that it still has the ID of `own`. With `is_new`, that ID has
     /// never been used.
     pub(super) fn take(

@@ -6,6 +6,7 @@
 use super::lock::BackendLock;
 use crate::cancel::CancelToken;
 use crate::error::Error;
+use crate::parallel;
 use crate::retry;
 use crate::storage::Storage;
 use pravo_actors::codes;
@@ -34,6 +35,8 @@ pub(crate) struct TfstateLockShare {
     pub(crate) stopped: StoppedJobs,
     /// True if the last renewal has shown that Terraform was kept out since the one before.
     pub(crate) is_unbroken: bool,
+    /// True if no other job was in the list when this one last entered it.
+    pub(crate) is_first: bool,
     /// The description of the lock. Its ID is empty until the job is in the list.
     pub(crate) own: LockInfo,
     cancel: CancelToken,
@@ -52,12 +55,17 @@ impl TfstateLockShare {
         state: State,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
+        // A job that runs keeps the records ahead of the file.
+        let sync = state.meta().and_then(|it| it.terraform.as_ref());
+        let expects_no_list = !takes_turns(place) && sync.is_some_and(|it| !it.is_ahead());
+
         let mut share = Self {
             place: place.clone(),
             is_lost: false,
             locks: BackendLock::all_of(place),
             locker: storage.writer(state)?,
-            entry: ListEntry::new(random_id(&*storage.clock())),
+            entry: ListEntry::new(random_id(&*storage.clock()), expects_no_list),
+            is_first: false,
             stopped: StoppedJobs::default(),
             is_unbroken: false,
             own: LockInfo::default(),
@@ -79,11 +87,24 @@ impl TfstateLockShare {
 
     /// Makes sure that the job has the lock. Others may have assumed that a slow job had stopped.
     pub(crate) fn renew(&mut self, storage: &Storage) -> Result<(), Error> {
-        let admission = self.enter(storage)?;
+        // The locks in a bucket are usually as they were, which a read beside that of the list
+        // shows.
+        let may_have_locks = !self.own.id.is_empty() && !takes_turns(&self.place);
+        let (locks, own) = (std::mem::take(&mut self.locks), self.own.clone());
+        let are_held = || may_have_locks && locks.iter().all(|it| it.is_held_by(storage, &own));
+        let (are_held, admission) = parallel::join(are_held, || self.enter(storage));
+        self.locks = locks;
+
+        let admission = admission?;
+        self.stopped = admission.stopped;
+        self.is_first = admission.is_first;
         if admission.id != self.own.id {
             self.own = LockInfo::new(&admission.id, self.locker.holder(), storage.now());
+        } else if admission.is_renewal && are_held {
+            self.is_unbroken = self.locks.iter().any(BackendLock::is_used);
+            self.is_lost = false;
+            return Ok(());
         }
-        self.stopped = admission.stopped;
 
         let taken = self
             .locks

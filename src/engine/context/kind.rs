@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::RemoteStateError;
 use crate::tfstate::EarlyComparison;
-use pravo_model::meta::Dialect;
+use pravo_model::meta::{Dialect, StoredVersion};
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
@@ -119,6 +119,10 @@ pub(crate) struct FolderFacts {
     /// The minor release that the state names, once it was asked.
     pub(crate) release: OnceLock<Option<u32>>,
     pub(crate) comparison: Mutex<Option<EarlyComparison>>,
+    /// The state, if the search for the dialect has just opened it for a run that follows.
+    pub(crate) early_state: Mutex<Option<EarlyState>>,
+    /// The state files in buckets as they were last read or written, by their names.
+    pub(crate) stored_files: Mutex<HashMap<String, StoredVersion>>,
     /// The written settings.
     pub(crate) settings: OnceLock<Option<Settings>>,
     /// The server that keeps the workspaces, if there is one.
@@ -131,6 +135,15 @@ pub(crate) struct FolderFacts {
     pub(crate) is_encrypted: OnceLock<bool>,
     /// The texts of the state files that were decrypted, by the digests of those files.
     pub(crate) decrypted: Mutex<HashMap<String, String>>,
+}
+
+/// What has been read of a folder's state before its configuration was loaded.
+pub(crate) struct EarlyState {
+    pub(crate) location: StateLocation,
+    /// The state as it is stored, without its seal.
+    pub(crate) state: State,
+    /// True if the pointer beside Terraform's file has been found to lead to no other state.
+    pub(crate) is_only_state: bool,
 }
 
 /// The choice of workspaces in a `cloud` block.

@@ -43,6 +43,7 @@ pub(super) fn find(pending_run: &PendingRun<'_>, part: BranchPart<'_>) -> Result
         state,
         records: &applied_records(&pending_run.loaded.records),
         outputs: &outputs,
+        policies: &pending_run.policies,
     };
 
     match part {

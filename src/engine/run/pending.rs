@@ -3,6 +3,7 @@
 //! The order matters: a wrong specification, a missing provider and a stale plan are all found
 //! before a new state is created.
 
+use super::BranchPart;
 use super::access::{self, Preparation, SealStatus};
 use super::{StartMode, branch, checkout, skipped};
 use crate::context::Context;
@@ -13,7 +14,7 @@ use pravo_actors::{
     Findings, LoadedState, Options, PluginInfo, Processes, RunError, RunGoal, SkippedEffects,
     StateParts, TrunkOptions, WritePolicy, recovery,
 };
-use pravo_model::policy::Role;
+use pravo_model::policy::{Policies, Role};
 use pravo_model::{Event, Severity, Spelling};
 use pravo_plan::{PendingTakeOver, Plan};
 use pravo_spec::{CachedConfig, Settings, Specified};
@@ -29,6 +30,8 @@ pub(super) struct PendingRun<'a> {
     pub(super) opened: OpenedState,
     pub(super) options: Options,
     pub(super) loaded: LoadedState,
+    /// The recorded policies, if a branch is compared with them.
+    pub(super) policies: Policies,
     pub(super) spelling: Spelling,
     /// True if the moves of a killed command are finished only in `loaded`.
     pub(super) has_unfinished_moves: bool,
@@ -61,13 +64,21 @@ impl<'a> PendingRun<'a> {
             context.emit(&Event::FolderLoaded { types });
         }
 
-        let state_parts = if mode.will_plan() {
-            StateParts::for_plan(&options, &context.holder())
-        } else {
-            StateParts::Records
+        let state_parts = match mode {
+            // The order matters only to a plan that marks its job as the newest.
+            StartMode::Branch(BranchPart::EditsSince(_)) => StateParts::AtOnce,
+            _ if mode.will_plan() => StateParts::for_plan(&options, &context.holder()),
+            _ => StateParts::Records,
         };
         let reader = context.locker(opened.state.clone());
-        let mut loaded = context.wait(LoadedState::read(&reader, state_parts))?;
+        let policies = async {
+            match mode {
+                StartMode::Branch(_) => reader.state().policies().await,
+                _ => Ok(Policies::new()),
+            }
+        };
+        let (mut loaded, policies) = context
+            .wait(async { tokio::try_join!(LoadedState::read(&reader, state_parts), policies) })?;
 
         let mut write_policy = access::write_policy(&options, seal_status(context, &opened));
         let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
@@ -93,6 +104,7 @@ impl<'a> PendingRun<'a> {
             opened,
             options,
             loaded,
+            policies,
             spelling,
             has_unfinished_moves,
             write_policy,

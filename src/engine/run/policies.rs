@@ -168,6 +168,8 @@ impl Run {
     pub(crate) fn plan_with_policies(&self, given: &NamedRules) -> Result<Plan, Error> {
         let mut plan = self.plan_resources(given)?;
 
+        self.read_beside_plan(&plan)?;
+
         let mut recorded = Policies::new();
         if !plan.is_destroy() && (plan.seen.is_whole || self.session().branch().is_some()) {
             recorded = self.recorded_policies()?;
@@ -260,6 +262,23 @@ impl Run {
         let caller = self.locker.holder().author(key_name);
 
         plan.note_authors(recorded, &authors, caller, self.context.now());
+        Ok(())
+    }
+
+    /// Reads the stored plans, which a plan with changes is compared with, together with the
+    /// policies that check it.
+    fn read_beside_plan(&self, plan: &Plan) -> Result<(), Error> {
+        if !plan.changes.iter().any(Change::needs_consent) {
+            return Ok(());
+        }
+
+        let state = self.locker.state();
+        let (policies, catalog) = self.context.wait(async {
+            let (policies, catalog) = tokio::join!(state.policies(), state.plan_catalog());
+            policies.map(|it| (it, catalog))
+        })?;
+        self.policies.replace(Some(policies));
+        self.plan_catalog.replace(catalog.ok());
         Ok(())
     }
 

@@ -84,12 +84,13 @@ fn due_take_over(context: &Context, saved: &SavedPlanData) -> Option<(PendingTak
     // The usual checks of the plan report whatever fails here.
     let file = plan.equal_tfstate.clone()?;
     let location = context.settings().ok()?.state;
-    let meta = context.storage.peek_at_meta(&location).ok()?;
+    let state = context.storage.peek(&location).ok()?;
     let take_over = PendingTakeOver {
         place: file.place,
         lineage: None,
     };
-    meta.is_none_or(|it| it.lineage != plan.header.lineage)
+    state
+        .is_none_or(|it| it.lineage() != Some(&plan.header.lineage))
         .then_some((take_over, file.digest))
 }
 

@@ -11,7 +11,7 @@ use crate::kind::folder::link::take_over::sync_of;
 use crate::tfstate::{self, TfstateContents, TfstateExtras};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
-use pravo_model::terraform::{LockInfo, TfstateVersion};
+use pravo_model::terraform::TfstateVersion;
 use pravo_model::{TransactionId, json};
 use pravo_spec::terraform::Tfstate;
 use pravo_store::State;
@@ -97,12 +97,7 @@ impl StateFile {
         let stored = StoredFile::read(context, place)?;
         let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
         if digest.unwrap_or_default() == self.tfstate_extras.version.sha256
-            && stored.replace(
-                context,
-                place,
-                &LockInfo::default(),
-                &json::pretty(&export.file),
-            )?
+            && stored.replace_on_disk(context, place, &json::pretty(&export.file))?
         {
             return Ok(());
         }

@@ -29,7 +29,15 @@ impl Storage {
         &self,
         location: &StateLocation,
     ) -> Result<(State, Option<Arc<Sealed>>), Error> {
-        let stored = self.open_as_stored(location)?;
+        self.open_seal(location, self.open_as_stored(location)?)
+    }
+
+    /// Like [`Storage::open_with_seal`], for a state that has been opened as it is stored.
+    pub(crate) fn open_seal(
+        &self,
+        location: &StateLocation,
+        stored: State,
+    ) -> Result<(State, Option<Arc<Sealed>>), Error> {
         if !stored.is_sealed() {
             return self.accept_clear(location).map(|()| (stored, None));
         }

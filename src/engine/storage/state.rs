@@ -6,11 +6,14 @@ use crate::error::Error;
 use crate::invocation::Invocation;
 use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
-use pravo_model::meta::{Cloud, Meta};
+use pravo_model::meta::Cloud;
+use pravo_model::text::one_line;
 use pravo_model::time::brief_span;
 use pravo_model::{BucketLocation, Event, LeaseStatus, Lock, LockKind, StateLocation};
 use pravo_store::META;
-use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, Patience, RECORDS, State, Waiter};
+use pravo_store::{
+    DirStore, IndexOptions, Locker, ObjectStore, RECORDS, RetryBudget, State, Waiter,
+};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -30,16 +33,16 @@ pub(super) struct Buckets {
     /// The buckets for single files, which need no local copy.
     of_files: Arc<Mutex<Used>>,
     logins: Logins,
-    patience: Patience,
+    retry_budget: RetryBudget,
 }
 
-/// An apply that waits for its bucket.
-struct WaitingApply {
+/// A command that waits for its bucket.
+struct WaitingCommand {
     invocation: Invocation,
     cancel: CancelToken,
 }
 
-impl Waiter for WaitingApply {
+impl Waiter for WaitingCommand {
     fn is_interrupted(&self) -> bool {
         self.cancel.is_cancelled()
     }
@@ -166,7 +169,7 @@ impl Storage {
         let options = Options {
             cache,
             attempts,
-            patience: self.patience(),
+            retry_budget: self.retry_budget(),
             variables: variables.collect(),
             directory: self.root.clone(),
             logins: self.buckets.logins.clone(),
@@ -187,21 +190,30 @@ impl Storage {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn patience(&self) -> Patience {
-        self.buckets.patience.clone()
+    pub(crate) fn retry_budget(&self) -> RetryBudget {
+        self.buckets.retry_budget.clone()
     }
 
     /// Lets the requests to all buckets outlast an outage, for the rest of the operation.
     pub(crate) fn wait_out_outages(&self, cancel: &CancelToken) {
-        self.buckets.patience.begin(Arc::new(WaitingApply {
+        self.buckets.retry_budget.begin(self.waiter(cancel));
+    }
+
+    /// Shows the user when a plan waits for a bucket, and lets an interrupt end that.
+    pub(crate) fn watch_outages(&self, cancel: &CancelToken) {
+        self.buckets.retry_budget.watch(self.waiter(cancel));
+    }
+
+    fn waiter(&self, cancel: &CancelToken) -> Arc<dyn Waiter> {
+        Arc::new(WaitingCommand {
             invocation: self.invocation.clone(),
             cancel: cancel.clone(),
-        }));
+        })
     }
 
     /// Saves the local copies and the packs at the end of an operation, and emits the traffic.
     pub(crate) fn leave_buckets(&self) {
-        self.buckets.patience.end();
+        self.buckets.retry_budget.end();
         for (location, bucket) in self.used_buckets().iter() {
             if let Err(error) = bucket.save_copy() {
                 self.warn(&format!("could not cache {location} locally: {error}"));
@@ -209,6 +221,15 @@ impl Storage {
             if let Err(error) = bucket.finish() {
                 self.warn(&format!(
                     "a copy of old records may be left in the bucket: {error}"
+                ));
+            }
+
+            if let Some(rule) = bucket.take_expiring_rule() {
+                self.warn(&format!(
+                    "the lifecycle rule {:?} will delete the records in {location}, which are not \
+                     written again while their resources stay the same; take that prefix out of \
+                     the rule, or an apply will create those resources a second time",
+                    one_line(&rule)
                 ));
             }
 
@@ -237,12 +258,12 @@ impl Storage {
         Ok(state)
     }
 
-    /// Reads the metadata of a state that the command will open later. Opening a state that does
-    /// not exist yet takes a second request, and once is enough for that.
-    pub(crate) fn peek_at_meta(&self, location: &StateLocation) -> Result<Option<Meta>, Error> {
-        let meta = self.wait(pravo_store::read_meta(self.objects(location)?.as_ref()))?;
+    /// Like [`Storage::open_as_stored`], for a state that the command will open later. Opening one
+    /// that does not exist yet takes a second request, and once is enough for that.
+    pub(crate) fn peek(&self, location: &StateLocation) -> Result<Option<State>, Error> {
+        let state = self.wait(State::open_existing(self.objects(location)?))?;
         self.follow_clock_of(location)?;
-        Ok(meta)
+        Ok(state)
     }
 
     fn follow_clock_of(&self, location: &StateLocation) -> Result<(), Error> {
@@ -298,13 +319,10 @@ impl Storage {
         Ok(self.locker(self.wait(state.for_writing(&*self.machine))?))
     }
 
-    /// Returns the locks that applies hold, or have held when they were killed.
+    /// Returns at least one lock of each apply that holds any, or has when it was killed.
     fn locks_of_applies(&self, state: &State) -> Result<impl Iterator<Item = Lock>, Error> {
-        let locks = self
-            .wait(state.list_locks())?
-            .found
-            .into_iter()
-            .map(|it| it.value);
+        let listing = self.wait(self.locker(state.clone()).lock_listing())?;
+        let locks = listing.read.found.into_iter().map(|it| it.value);
         Ok(locks.filter(|lock| lock.kind == LockKind::Lock && lock.txn.is_some()))
     }
 

@@ -156,7 +156,7 @@ impl StoredPlan<'_> {
             document.verdict = review.verdict.clone();
         }
         if review.status.is_open() {
-            document.overlaps = overlaps(context, &store.locker, baseline, &document);
+            document.overlaps = overlaps(context, &store.locker, baseline, None, &document);
         }
 
         document.review = Some(review);

@@ -11,6 +11,7 @@ use pravo_model::{Address, Diagnostic, Holder, Time, hash};
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Action, Plan};
 use pravo_store::Locker;
+use pravo_store::plans::PlanCatalog;
 use pravo_store::plans::{self, Baseline, Counts, Entry, PlanGc, Summary, Tags};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -153,6 +154,7 @@ pub(crate) fn overlaps(
     context: &Context,
     locker: &Locker,
     baseline: &Baseline,
+    catalog: Option<PlanCatalog>,
     document: &PlanDocument,
 ) -> Vec<Diagnostic> {
     let own: BTreeSet<&Address> = document
@@ -169,7 +171,10 @@ pub(crate) fn overlaps(
     let origin = PlanOrigin::of_header(&document.plan().header);
     let mut warnings = Vec::new();
     let look = async {
-        let catalog = locker.state().plan_catalog().await?;
+        let catalog = match catalog {
+            Some(catalog) => catalog,
+            None => locker.state().plan_catalog().await?,
+        };
         let mut troubles = catalog.unreadable;
         for other in &catalog.plans {
             let summary = &other.summary;

@@ -104,14 +104,15 @@ pub(crate) fn export(
             objects
         });
         let shared = provider(instances[0].1);
-        without_empty(json!({
+        let mut resource = json!({
             "module": block.module(),
             "mode": block.mode.as_str(),
             "type": block.kind,
             "name": block.name,
             "provider": shared.each.is_none().then(|| shared.to_string()),
-            "instances": Vec::from_iter(objects),
-        }))
+        });
+        resource["instances"] = objects.collect();
+        without_empty(resource)
     });
 
     // A job that gets only this file has to follow the same release.
@@ -119,14 +120,15 @@ pub(crate) fn export(
         .version
         .release
         .map(|minor| format!("1.{minor}.0"));
-    let file = json!({
+    let mut file = json!({
         "version": 4,
         "terraform_version": release.as_deref().unwrap_or(TERRAFORM_VERSION),
         "serial": tfstate_extras.version.serial,
         "lineage": tfstate_extras.version.lineage,
         "outputs": outputs.in_terraform_form(),
-        "resources": Vec::from_iter(resources),
     });
+    // `json!` would copy the large parts.
+    file["resources"] = resources.collect();
 
     let renamed = output_names(outputs.0.keys())
         .into_iter()
@@ -189,16 +191,18 @@ fn objects(
                   attributes: &Attributes,
                   private: &Option<PrivateData>,
                   dependencies: Option<Vec<&str>>| {
-        json!({
+        let mut object = json!({
             "index_key": key,
             "schema_version": version,
-            "attributes": attributes.value(),
+            "attributes": null,
             "sensitive_attributes": paths,
             "private": private.as_ref().map(|private| STANDARD.encode(private.bytes())),
             "dependencies": dependencies,
             "create_before_destroy": creates_first && is_managed,
             "skip_destroy": record.forget,
-        })
+        });
+        object["attributes"] = attributes.value();
+        object
     };
 
     let mut current = object(

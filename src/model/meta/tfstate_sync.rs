@@ -76,6 +76,21 @@ pub struct TfstateSync {
     /// The path of a local file in its git repository, when pravo has last published it.
     #[serde(skip_serializing_if = "Option::is_none")]
     path_in_repository: Option<String>,
+    /// The last known file that was seen in a bucket. It only spares a download.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stored: Option<StoredVersion>,
+}
+
+/// A state file in a bucket, by the version that the bucket has given it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StoredVersion {
+    /// The entity tag, or the generation on Google.
+    pub tag: String,
+    /// The number of its bytes.
+    pub size: u64,
+    /// Its lineage, serial number and digest.
+    pub file: TfstateVersion,
 }
 
 /// The versions of Terraform's state file that pravo has written.
@@ -188,6 +203,13 @@ impl TfstateSync {
     pub fn knows(&self, digest: &str) -> bool {
         let is_imported = self.tfstate.as_ref().is_some_and(|it| it.sha256 == digest);
         is_imported && !self.has_replaced_import() || self.has_published(digest)
+    }
+
+    /// Returns the last known file that was seen in a bucket.
+    pub fn stored(&self) -> Option<&StoredVersion> {
+        self.stored
+            .as_ref()
+            .filter(|it| self.knows(&it.file.sha256))
     }
 
     /// Returns true if the imported version is known to be overwritten.

@@ -4,12 +4,9 @@ use super::Sealed;
 use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use futures_util::future::try_join3;
 use pravo_model::json;
-use pravo_store::{Error, ObjectStore, POLICIES, Version, WriteOutcome};
+use pravo_store::{Backoff, Error, ObjectStore, POLICIES, Version, WriteOutcome};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
-
-/// The maximum number of retries after losing a race to update the list.
-const ROUNDS: usize = 100;
 
 /// The number of transactions that a fresh machine reads. One whose writer read no policy may name
 /// an older list than the one before it.
@@ -114,14 +111,15 @@ impl Sealed {
 
     /// Adds all known versions to the list.
     pub(super) async fn update_list(&self) -> Result<(), Error> {
-        for _ in 0..ROUNDS {
+        let mut backoff = Backoff::start(format!("{}/{POLICY_LIST}", self.location()));
+        loop {
             let (list, over) = self.read_list().await?;
             let is_current = list.versions == self.news().policies.versions;
             if is_current || self.write_list(over.as_ref()).await? {
                 return Ok(());
             }
+            backoff.pause().await?;
         }
-        Err(self.stored.conflict(POLICY_LIST))
     }
 
     /// Replaces a list that can't be used by one with all versions that are known.

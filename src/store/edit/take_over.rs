@@ -3,7 +3,7 @@
 
 use super::Edit;
 use crate::locks::LOCKS;
-use crate::{Error, LastMeta, LockError, Locker, META, NEWEST, POLICIES, State};
+use crate::{Error, LockError, Locker, META, NEWEST, POLICIES, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
@@ -42,22 +42,9 @@ impl State {
     /// Fails if the state can't be read or written.
     pub async fn change_sync(
         &self,
-        change: impl FnMut(&mut TfstateSync) -> bool,
-    ) -> Result<bool, Error> {
-        self.change_sync_after(&mut LastMeta::default(), change)
-            .await
-    }
-
-    /// Like [`State::change_sync`], for one of several changes in a row, which saves a read.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read or written.
-    pub async fn change_sync_after(
-        &self,
-        last: &mut LastMeta,
         mut change: impl FnMut(&mut TfstateSync) -> bool,
     ) -> Result<bool, Error> {
-        self.change_meta_after(last, |meta| change(meta.terraform.get_or_insert_default()))
+        self.change_meta(|meta| change(meta.terraform.get_or_insert_default()))
             .await
     }
 

@@ -34,7 +34,7 @@ impl Locker {
         intent: &ApplyIntent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
-        let mut keys = BTreeSet::from_iter(self.state.keys(super::LOCKS, ".lock").await?);
+        let mut keys = self.state.listed_locks().await?;
         for addr in own {
             keys.remove(&lock_key(addr));
         }
@@ -42,7 +42,7 @@ impl Locker {
             intent
                 .uses
                 .iter()
-                .filter_map(|addr| keys.take(&lock_key(addr))),
+                .filter_map(|addr| keys.remove_entry(&lock_key(addr))),
         );
         let listing = self.lock_listing_of(keys).await;
 

@@ -4,11 +4,12 @@
 //! it meets a live apply for the second time, it skips all that the apply lists. Reservations, the
 //! locks of stopped applies and those of earlier releases are all read.
 
+use super::read::ListedLocks;
 use super::{Locker, lock_key};
-use crate::{Error, Listing, Versioned};
+use crate::{Error, Listing, Version, Versioned};
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{LeaseStatus, Lock, LockKind, TransactionId};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Up to this number of locks, all are read.
 const FEW: usize = 32;
@@ -30,11 +31,10 @@ impl Locker {
     /// # Errors
     /// Fails if the locks can't be listed.
     pub async fn lock_listing(&self) -> Result<LockListing, Error> {
-        let keys = self.state.keys(super::LOCKS, ".lock").await?;
-        Ok(self.lock_listing_of(keys.into_iter().collect()).await)
+        Ok(self.lock_listing_of(self.state.listed_locks().await?).await)
     }
 
-    pub(super) async fn lock_listing_of(&self, mut unread: BTreeSet<String>) -> LockListing {
+    pub(super) async fn lock_listing_of(&self, mut unread: ListedLocks) -> LockListing {
         let mut listing = LockListing {
             read: Listing::default(),
             skipped: Vec::new(),
@@ -64,7 +64,7 @@ impl Locker {
                     let skipped = scope
                         .holds
                         .iter()
-                        .filter(|addr| unread.remove(&lock_key(addr)));
+                        .filter(|addr| unread.remove(&lock_key(addr)).is_some());
                     listing.skipped.extend(skipped.map(|addr| Lock {
                         addr: addr.clone(),
                         ..lock.value.clone()
@@ -97,15 +97,15 @@ impl Locker {
 }
 
 /// Takes out about `size` keys that are evenly spread, or all of them if they are few.
-fn take_sample(keys: &mut BTreeSet<String>, size: usize) -> Vec<String> {
+fn take_sample(keys: &mut ListedLocks, size: usize) -> Vec<(String, Option<Version>)> {
     let step = if keys.len() <= FEW {
         1
     } else {
         keys.len().div_ceil(size)
     };
-    let sample = Vec::from_iter(keys.iter().skip(step / 2).step_by(step).cloned());
-    for key in &sample {
-        keys.remove(key);
-    }
+    let sample = Vec::from_iter(keys.keys().skip(step / 2).step_by(step).cloned());
     sample
+        .iter()
+        .filter_map(|key| keys.remove_entry(key))
+        .collect()
 }

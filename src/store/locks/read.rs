@@ -1,8 +1,13 @@
 //! Reads the locks of a state, and names their objects.
 
 use super::legacy;
-use crate::{Error, Listing, Object, State, Versioned};
+use crate::state::is_own;
+use crate::{Error, Listing, Object, State, Version, Versioned, mutex};
 use pravo_model::{Address, Lock, name};
+use std::collections::BTreeMap;
+
+/// The keys of locks, each with its version if that is known.
+pub(super) type ListedLocks = BTreeMap<String, Option<Version>>;
 
 impl State {
     /// Returns the lock or reservation on a node; `None` if it is free.
@@ -35,14 +40,44 @@ impl State {
     /// # Errors
     /// Fails if the backend can't be read.
     pub async fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
-        Ok(self
-            .read_locks(&self.keys(super::LOCKS, ".lock").await?)
-            .await)
+        let listed = Vec::from_iter(self.listed_locks().await?);
+        Ok(self.read_locks(&listed).await)
     }
 
-    pub(super) async fn read_locks(&self, keys: &[String]) -> Listing<Versioned<Lock>> {
-        let read = |key: &str, object| self.parse_lock(key, object, locked_by(key).as_ref());
-        let mut locks = self.listing(keys, read).await;
+    /// Lists the keys of all locks, with their versions if the backend tells them.
+    pub(super) async fn listed_locks(&self) -> Result<ListedLocks, Error> {
+        let listed = self
+            .objects()
+            .list_versions(super::LOCKS)
+            .await?
+            .into_iter();
+        let own = listed.filter(|it| is_own(&it.key, super::LOCKS, ".lock"));
+        Ok(own.map(|it| (it.key, it.version)).collect())
+    }
+
+    /// Reads locks. One that this command has read before in the listed version needs no request.
+    pub(super) async fn read_locks(
+        &self,
+        listed: &[(String, Option<Version>)],
+    ) -> Listing<Versioned<Lock>> {
+        let parse = |key: &str, object| self.parse_lock(key, object, locked_by(key).as_ref());
+
+        let (mut known, mut unknown) = (Vec::new(), Vec::new());
+        for (key, version) in listed {
+            let read = mutex::lock(&self.read_locks).get(key).cloned();
+            let same = read.filter(|it| Some(&it.version) == version.as_ref());
+            match same.and_then(|it| parse(key, it).ok()) {
+                Some(lock) => known.push(lock),
+                None => unknown.push(key.clone()),
+            }
+        }
+
+        let read = |key: &str, object: Object| {
+            mutex::lock(&self.read_locks).insert(key.to_owned(), object.clone());
+            parse(key, object)
+        };
+        let mut locks = self.listing(&unknown, read).await;
+        locks.found.extend(known);
         locks.found.sort_by(|a, b| a.addr.cmp(&b.addr));
         locks
     }

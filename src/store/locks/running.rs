@@ -115,7 +115,7 @@ impl Locker {
         &self,
         applies: &[RunningApply],
     ) -> Result<Vec<RunningApply>, Error> {
-        let keys = Vec::from_iter(applies.iter().map(|it| lock_key(&it.lock.addr)));
+        let keys = Vec::from_iter(applies.iter().map(|it| (lock_key(&it.lock.addr), None)));
         let locks = self.state.read_locks(&keys).await.into_whole()?;
         let live = locks
             .iter()

@@ -8,17 +8,14 @@
 //! Terraform out, until another job has published its changes. Decision 18 has the reasons.
 
 use super::{Locker, RENEW_EVERY};
-use crate::backoff::Backoff;
-use crate::{Error, State, Version, WriteOutcome};
+use crate::state::update::{Start, Update};
+use crate::{Error, Object, State, WriteOutcome};
 use pravo_model::holder::{lease_status, random_id};
 use pravo_model::{Holder, HostId, LeaseStatus, LockKind, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 const KEY: &str = "tfstate-lock.json";
-
-/// The maximum number of attempts to change the list while others change it too.
-const ROUNDS: usize = 200;
 
 /// The jobs that rely on Terraform's lock. The list is stored only while it has any.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -53,7 +50,9 @@ pub struct StoppedJobs {
 pub struct ListEntry {
     name: String,
     /// The list as the job has last seen it, which spares its next change a read.
-    last: Option<(SharedLock, Version)>,
+    last: Option<Object>,
+    /// True until the first attempt to enter, if there is probably no list.
+    expects_no_list: bool,
 }
 
 /// The state of the list when a job was admitted to it.
@@ -86,9 +85,14 @@ impl SharedLock {
 }
 
 impl ListEntry {
-    /// Returns the entry of a job with this random name, which is not in the list yet.
-    pub fn new(name: String) -> Self {
-        Self { name, last: None }
+    /// Returns the entry of a job with this random name, which is not in the list yet. With
+    /// `expects_no_list`, it tries to create the list without a read.
+    pub fn new(name: String, expects_no_list: bool) -> Self {
+        Self {
+            name,
+            last: None,
+            expects_no_list,
+        }
     }
 }
 
@@ -114,17 +118,14 @@ impl State {
     /// # Errors
     /// Fails if the list can't be read.
     pub async fn shared_lock(&self) -> Result<Option<SharedLock>, Error> {
-        Ok(self.stored_list().await?.map(|(list, _)| list))
+        self.parse_list(self.objects().get(KEY).await?.as_ref())
     }
 
-    async fn stored_list(&self) -> Result<Option<(SharedLock, Version)>, Error> {
-        let Some(object) = self.objects().get(KEY).await? else {
-            return Ok(None);
-        };
-
-        let list = serde_json::from_slice(&object.bytes)
-            .map_err(|_| self.broken(KEY, "is damaged; delete it while no apply runs"))?;
-        Ok(Some((list, object.version)))
+    fn parse_list(&self, stored: Option<&Object>) -> Result<Option<SharedLock>, Error> {
+        let list = stored
+            .map(|it| serde_json::from_slice(&it.bytes))
+            .transpose();
+        list.map_err(|_| self.broken(KEY, "is damaged; delete it while no apply runs"))
     }
 }
 
@@ -139,7 +140,6 @@ impl Locker {
         entry: &mut ListEntry,
         takes_turns: bool,
     ) -> Result<JoinOutcome, Error> {
-        let name = &entry.name;
         let own = Job {
             who: self.holder.who().to_owned(),
             host: self.holder.host.clone(),
@@ -147,8 +147,17 @@ impl Locker {
             pid_start: self.holder.pid_start.clone(),
             entered_at: Some(self.clock.now()),
         };
-        let stored = self.state.stored_list().await?;
-        let stopped = self.stopped_in(stored.clone().unzip().0).await?;
+        if std::mem::take(&mut entry.expects_no_list)
+            && let Some(admission) = self.create_list(entry, own.clone()).await?
+        {
+            return Ok(JoinOutcome::Admitted(admission));
+        }
+
+        let name = &entry.name;
+        let stored = self.state.objects().get(KEY).await?;
+        let stopped = self
+            .stopped_in(self.state.parse_list(stored.as_ref())?)
+            .await?;
 
         let change = |list: &mut SharedLock| {
             let mut others = list.jobs.iter().filter(|(other, _)| *other != name);
@@ -182,9 +191,38 @@ impl Locker {
             })
         };
 
-        let (outcome, last) = self.change_list_from(stored, change).await?;
+        let (outcome, last) = self.change_list(Start::Read(stored), change).await?;
         entry.last = last;
         Ok(outcome)
+    }
+
+    /// Creates the list with one job, without a read. Returns `None` if there is a list already.
+    async fn create_list(
+        &self,
+        entry: &mut ListEntry,
+        own: Job,
+    ) -> Result<Option<Admission>, Error> {
+        let list = SharedLock {
+            id: random_id(self.clock.as_ref()),
+            is_closed: false,
+            jobs: [(entry.name.clone(), own)].into(),
+        };
+        let text = json::pretty(&list);
+        let WriteOutcome::Done(version) = self.state.put(KEY, text.clone(), None).await? else {
+            return Ok(None);
+        };
+
+        let bytes = text.into_bytes();
+        entry.last = Some(Object { bytes, version });
+        Ok(Some(Admission {
+            id: list.id,
+            is_first: true,
+            is_renewal: false,
+            stopped: StoppedJobs {
+                jobs: BTreeMap::new(),
+                running: 1,
+            },
+        }))
     }
 
     /// Finds the jobs of the list that will change nothing more.
@@ -209,7 +247,7 @@ impl Locker {
 
         // A long apply renews the locks of its nodes, and not its entry.
         if !jobs.is_empty() {
-            for lock in self.state.list_locks().await?.found {
+            for lock in self.lock_listing().await?.read.found {
                 if lock.kind == LockKind::Lock && self.lease_status(&lock) != LeaseStatus::Stale {
                     jobs.retain(|_, job| {
                         job.entered_at.is_none() || !job.is_process_of(&lock.holder)
@@ -291,8 +329,7 @@ impl Locker {
                 }
             }
         };
-        let stored = self.state.stored_list().await?;
-        self.change_list_from(stored, change).await.map(drop)
+        self.change_list(Start::Unread, change).await.map(drop)
     }
 
     /// Changes the list for a job. If that was alone in it, the list is probably still as it was,
@@ -302,55 +339,39 @@ impl Locker {
         entry: &mut ListEntry,
         change: impl Fn(&mut SharedLock, &str) -> T,
     ) -> Result<T, Error> {
-        let change = |list: &mut SharedLock| change(list, &entry.name);
-        let is_worth_a_write = |(list, _): &(SharedLock, Version)| {
-            let mut changed = list.clone();
-            change(&mut changed);
-            list.jobs.len() == 1 && changed != *list
-        };
-        let stored = match entry.last.take().filter(is_worth_a_write) {
-            None => self.state.stored_list().await?,
-            known => known,
+        let last = entry.last.take();
+        let start = match self.state.parse_list(last.as_ref())? {
+            Some(list) if list.jobs.len() == 1 => Start::Guessed(last),
+            _ => Start::Unread,
         };
 
-        let (result, last) = self.change_list_from(stored, change).await?;
+        let (result, last) = self
+            .change_list(start, |it| change(it, &entry.name))
+            .await?;
         entry.last = last;
         Ok(result)
     }
 
     /// Returns the result of `change`, and the list as it is afterwards.
-    async fn change_list_from<T>(
+    async fn change_list<T>(
         &self,
-        mut stored: Option<(SharedLock, Version)>,
+        start: Start,
         change: impl Fn(&mut SharedLock) -> T,
-    ) -> Result<(T, Option<(SharedLock, Version)>), Error> {
-        let mut backoff = Backoff::start();
-        for _ in 0..ROUNDS {
-            let (before, version) = stored.clone().unzip();
-            let before = before.unwrap_or_default();
+    ) -> Result<(T, Option<Object>), Error> {
+        let decide = |stored: Option<&Object>| {
+            let before = self.state.parse_list(stored)?.unwrap_or_default();
             let mut list = before.clone();
             let result = change(&mut list);
 
-            match version.as_ref() {
-                _ if list == before => return Ok((result, stored)),
-                Some(version) if list.jobs.is_empty() => {
-                    if self.state.delete(KEY, version).await? {
-                        return Ok((result, None));
-                    }
-                }
-                over => {
-                    let written = self.state.put(KEY, json::pretty(&list), over).await?;
-                    if let WriteOutcome::Done(version) = written {
-                        return Ok((result, Some((list, version))));
-                    }
-                }
-            }
-
-            backoff.pause().await;
-            stored = self.state.stored_list().await?;
-        }
-        Err(Error::Busy {
-            file: self.state.shown(KEY),
-        })
+            let update = if list == before {
+                Update::Keep
+            } else if list.jobs.is_empty() {
+                Update::Delete
+            } else {
+                Update::Write(json::pretty(&list))
+            };
+            Ok((update, result))
+        };
+        self.state.update(KEY, start, decide).await
     }
 }

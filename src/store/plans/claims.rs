@@ -3,23 +3,11 @@
 use super::{
     AppliedChange, Claim, ClaimKind, PROGRESS, PlanProgress, PlanStatus, Stored, Summary, key,
 };
-use crate::{Error, Locker, WriteOutcome};
+use crate::{Backoff, Error, Locker, WriteOutcome};
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Revision, TransactionId};
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::time::Duration;
-use tokio::time::Instant;
-
-/// The maximum number of retries after losing a race.
-const ROUNDS: u32 = 100;
-
-/// The longest pause after the first lost race, as a multiple of the time of one attempt.
-const SPREAD: u32 = 12;
-
-/// The bounds of the window from which a pause is drawn.
-const MIN_PAUSE: Duration = Duration::from_millis(10);
-const MAX_PAUSE: Duration = Duration::from_secs(3);
 
 /// The reason why a plan was not claimed.
 #[derive(Debug)]
@@ -212,27 +200,21 @@ impl Locker {
     }
 
     /// Writes the progress that `read` returns, and starts over if another command wrote first.
-    ///
-    /// The loser of a race pauses for a random multiple of the time that its attempt took. Many
-    /// commands then spread out after a round or two, whatever the latency of the store.
     async fn swap_progress<E: From<Error>>(
         &self,
         id: &str,
         read: impl AsyncFn() -> Result<Stored, E>,
     ) -> Result<Stored, E> {
         let (state, key) = (self.state(), key(id, PROGRESS));
-        for round in 1..=ROUNDS {
-            let started = Instant::now();
+        let mut backoff = Backoff::start(state.shown(&key));
+        loop {
             let stored = read().await?;
             let text = stored.progress.to_text(id);
             if state.put(&key, text, Some(&stored.version)).await? != WriteOutcome::Refused {
                 return Ok(stored);
             }
-            let window = (started.elapsed() * SPREAD * round).clamp(MIN_PAUSE, MAX_PAUSE);
-            let [byte, ..] = self.clock.random();
-            tokio::time::sleep(window.mul_f64(f64::from(byte) / 255.0)).await;
+            backoff.pause().await?;
         }
-        Err(state.conflict(&key).into())
     }
 }
 

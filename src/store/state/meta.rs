@@ -1,76 +1,64 @@
 //! Reads and writes the metadata, which says that a state exists and which format it has.
 
+use super::update::{Start, Update};
 use super::{META, RECORDS, State, keys};
-use crate::backoff::Backoff;
-use crate::{Durability, Error, ObjectStore, Version, WriteOutcome};
+use crate::{Durability, Error, Object, ObjectStore, WriteOutcome, mutex};
 use pravo_model::meta::StatesRead;
 use pravo_model::meta::{GROUPS_FORMAT, MetaError};
 use pravo_model::{ClockAndRng, Meta};
-
-/// The maximum number of attempts to change the metadata while others change it too.
-const ROUNDS: usize = 100;
-
-/// The metadata as the last of several changes has left it.
-#[derive(Default)]
-pub struct LastMeta(Option<(Meta, Version)>);
+use std::sync::Arc;
 
 impl State {
     /// Changes the metadata. `change` gets the stored one, and returns false to leave it. Returns
     /// the last result of `change`.
     pub(crate) async fn change_meta(
         &self,
-        change: impl FnMut(&mut Meta) -> bool,
-    ) -> Result<bool, Error> {
-        self.change_meta_after(&mut LastMeta::default(), change)
-            .await
-    }
-
-    /// Like [`State::change_meta`], for one of several changes in a row. The first attempt starts
-    /// from what the last one has left, since the condition of its write finds out if that is old.
-    pub(crate) async fn change_meta_after(
-        &self,
-        last: &mut LastMeta,
         mut change: impl FnMut(&mut Meta) -> bool,
     ) -> Result<bool, Error> {
-        let mut backoff = Backoff::start();
-        for _ in 0..ROUNDS {
-            let is_read = last.0.is_none();
-            let (before, version) = match last.0.take() {
-                Some(known) => known,
-                None => self.stored_meta().await?,
-            };
+        let last = mutex::lock(&self.last_meta).clone();
+        let start = last.map_or(Start::Unread, |it| Start::Guessed(Some(it)));
+        let decide = |stored: Option<&Object>| {
+            let stored = stored.ok_or_else(|| self.broken(META, "is missing"))?;
+            let before = Meta::parse(&stored.bytes).map_err(|_| self.broken(META, "is damaged"))?;
 
             let mut meta = before.clone();
-            let is_wanted = change(&mut meta);
-            if !is_wanted || meta == before {
-                if !is_read {
-                    continue;
-                }
-                last.0 = Some((before, version));
-                return Ok(is_wanted);
-            }
+            Ok::<_, Error>(match change(&mut meta) {
+                true if meta != before => (Update::Write(meta.to_text()), (true, true)),
+                is_wanted => (Update::Keep, (is_wanted, false)),
+            })
+        };
 
-            match self.put(META, meta.to_text(), Some(&version)).await? {
-                WriteOutcome::Done(version) => {
-                    last.0 = Some((meta, version));
-                    // The key of the cached records went with the old file.
-                    self.objects.prepare().await?;
-                    return Ok(true);
-                }
-                WriteOutcome::Refused if is_read => backoff.pause().await,
-                WriteOutcome::Refused => {}
-            }
+        let ((is_wanted, is_written), stored) = self.update(META, start, decide).await?;
+        *mutex::lock(&self.last_meta) = stored;
+        if is_written {
+            // The key of the cached records went with the old file.
+            self.objects.prepare().await?;
         }
-        Err(Error::Busy {
-            file: self.shown(META),
+        Ok(is_wanted)
+    }
+
+    /// Returns this state with the metadata that it has now.
+    ///
+    /// # Errors
+    /// See [`State::open_read`].
+    pub async fn reopen(&self) -> Result<Self, Error> {
+        let (meta, object) = find_meta(self.objects.as_ref()).await?.unzip();
+        *mutex::lock(&self.last_meta) = object;
+        Ok(Self {
+            meta: meta.map(Arc::new),
+            ..self.clone()
         })
     }
 
-    async fn stored_meta(&self) -> Result<(Meta, Version), Error> {
-        let stored = self.objects.get(META).await?;
-        let stored = stored.ok_or_else(|| self.broken(META, "is missing"))?;
-        let meta = Meta::parse(&stored.bytes).map_err(|_| self.broken(META, "is damaged"))?;
-        Ok((meta, stored.version))
+    /// Returns this state with the metadata that this command has last read or written.
+    #[must_use]
+    pub fn as_last_seen(&self) -> Self {
+        let last = mutex::lock(&self.last_meta);
+        let meta = last.as_ref().and_then(|it| Meta::parse(&it.bytes).ok());
+        Self {
+            meta: meta.map(Arc::new).or_else(|| self.meta.clone()),
+            ..self.clone()
+        }
     }
 
     /// Changes the list of the other states that this state has read.
@@ -105,13 +93,19 @@ impl State {
 /// # Errors
 /// Fails if it can't be read, is damaged or has a newer format.
 pub async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
+    Ok(read_stored_meta(objects).await?.map(|(meta, _)| meta))
+}
+
+pub(super) async fn read_stored_meta(
+    objects: &dyn ObjectStore,
+) -> Result<Option<(Meta, Object)>, Error> {
     let Some(object) = objects.get(META).await? else {
         return Ok(None);
     };
 
     let backend = || objects.location().to_owned();
     match Meta::parse(&object.bytes) {
-        Ok(meta) => Ok(Some(meta)),
+        Ok(meta) => Ok(Some((meta, object))),
         Err(MetaError::Newer(format)) => Err(Error::Newer {
             backend: backend(),
             format,
@@ -125,14 +119,14 @@ pub async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error>
 
 /// Reads the metadata. It is an error if that is missing while records exist, because creating it
 /// again would hide the loss.
-pub(super) async fn find_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
-    let meta = read_meta(objects).await?;
+pub(super) async fn find_meta(objects: &dyn ObjectStore) -> Result<Option<(Meta, Object)>, Error> {
+    let meta = read_stored_meta(objects).await?;
     if meta.is_some() || keys(objects, RECORDS, ".json").await?.is_empty() {
         return Ok(meta);
     }
 
     // Another command may have created the state and its first record between the two requests.
-    if let Some(meta) = read_meta(objects).await? {
+    if let Some(meta) = read_stored_meta(objects).await? {
         return Ok(Some(meta));
     }
     Err(Error::Broken {

@@ -1,11 +1,9 @@
 //! The mark of the newest job: one object that changes by compare-and-swap.
 
+use super::update::{Start, Update};
 use super::{NEWEST, State};
-use crate::{Error, Object, WriteOutcome};
+use crate::{Error, Object};
 use pravo_model::{NewestJobMark, json};
-
-/// The maximum number of retries after losing a race.
-const ROUNDS: usize = 100;
 
 impl State {
     /// Returns the mark of the newest job. It is empty if no job has left one.
@@ -26,24 +24,22 @@ impl State {
         &self,
         next: impl Fn(&NewestJobMark) -> Result<NewestJobMark, E>,
     ) -> Result<NewestJobMark, E> {
-        for _ in 0..ROUNDS {
-            let object = self.objects.get(NEWEST).await?;
-            let old = self.parse_newest(object.as_ref())?;
+        let decide = |stored: Option<&Object>| {
+            let old = self.parse_newest(stored)?;
             let new = next(&old)?;
             if new == old {
-                return Ok(old);
+                return Ok::<_, E>((Update::Keep, old));
             }
+            tracing::debug!(?old, ?new, "about to write the mark of the newest job");
+            Ok((Update::Write(json::pretty(&new)), old))
+        };
 
-            tracing::debug!(?old, ?new, "writing the mark of the newest job");
-            self.refuse_if_sealed_since().await?;
-            let version = object.as_ref().map(|it| &it.version);
-            if self.put(NEWEST, json::pretty(&new), version).await? != WriteOutcome::Refused {
-                return Ok(old);
-            }
+        let stored = self.objects.get(NEWEST).await?;
+        if let (Update::Keep, old) = decide(stored.as_ref())? {
+            return Ok(old);
         }
-
-        let file = self.shown(NEWEST);
-        Err(Error::Busy { file }.into())
+        self.refuse_if_sealed_since().await?;
+        Ok(self.update(NEWEST, Start::Read(stored), decide).await?.0)
     }
 
     fn parse_newest(&self, object: Option<&Object>) -> Result<NewestJobMark, Error> {

@@ -1,11 +1,9 @@
 //! The outputs of a state: one object that changes by compare-and-swap.
 
+use super::update::{Start, Update};
 use super::{OUTPUTS, State};
-use crate::{Error, WriteOutcome};
+use crate::{Error, Object};
 use pravo_model::{OutputEdits, Outputs};
-
-/// The maximum number of retries after losing a race.
-const ROUNDS: usize = 100;
 
 impl State {
     /// Returns the recorded outputs; `None` if no apply has written any.
@@ -13,13 +11,7 @@ impl State {
     /// # Errors
     /// Fails if the object is unreadable or damaged.
     pub async fn outputs(&self) -> Result<Option<Outputs>, Error> {
-        let Some(object) = self.objects.get(OUTPUTS).await? else {
-            return Ok(None);
-        };
-        let outputs = Outputs::parse(&object.bytes);
-        outputs
-            .map(Some)
-            .map_err(|problem| self.broken(OUTPUTS, problem))
+        self.parse_outputs(self.objects.get(OUTPUTS).await?.as_ref())
     }
 
     /// Merges a run's changes into the current outputs, creating the object if needed. Returns the
@@ -28,27 +20,22 @@ impl State {
     /// # Errors
     /// Fails if the object is damaged, or can't be read or written.
     pub async fn merge_outputs(&self, changes: &OutputEdits) -> Result<Outputs, Error> {
-        for _ in 0..ROUNDS {
-            let kept = self.objects.get(OUTPUTS).await?;
-            let (mut outputs, version) = match &kept {
-                None => (Outputs::default(), None),
-                Some(object) => {
-                    let outputs = Outputs::parse(&object.bytes)
-                        .map_err(|problem| self.broken(OUTPUTS, problem))?;
-                    (outputs, Some(&object.version))
-                }
-            };
-            let before = outputs.clone();
+        let decide = |stored: Option<&Object>| {
+            let before = self.parse_outputs(stored)?;
+            let mut outputs = before.clone().unwrap_or_default();
             outputs.merge(changes);
-            if version.is_some() && outputs == before {
-                return Ok(outputs);
-            }
-            if self.put(OUTPUTS, outputs.to_text(), version).await? != WriteOutcome::Refused {
-                return Ok(outputs);
-            }
-        }
-        Err(Error::Busy {
-            file: self.shown(OUTPUTS),
-        })
+
+            let update = match before {
+                Some(before) if before == outputs => Update::Keep,
+                _ => Update::Write(outputs.to_text()),
+            };
+            Ok::<_, Error>((update, outputs))
+        };
+        Ok(self.update(OUTPUTS, Start::Unread, decide).await?.0)
+    }
+
+    fn parse_outputs(&self, stored: Option<&Object>) -> Result<Option<Outputs>, Error> {
+        let parsed = stored.map(|it| Outputs::parse(&it.bytes)).transpose();
+        parsed.map_err(|problem| self.broken(OUTPUTS, problem))
     }
 }

@@ -1,5 +1,6 @@
 //! The log of a state: one object for each run.
 
+use super::SealUnchanged;
 use super::{Listing, State, Versioned, is_own};
 use crate::{Durability, Error, Object, Seal, Version, WriteOutcome};
 use pravo_model::transaction::{Authorship, Status, TouchedNode, Transaction};
@@ -78,9 +79,21 @@ impl State {
     ///
     /// # Errors
     /// Fails if the backend can't be written, or the id exists.
-    pub async fn begin(&self, mut transaction: Transaction) -> Result<OpenTransaction, Error> {
+    pub async fn begin(&self, transaction: Transaction) -> Result<OpenTransaction, Error> {
+        self.begin_after(self.refuse_if_sealed_since().await?, transaction)
+            .await
+    }
+
+    /// Like [`State::begin`], for a run that has looked at the seal beside its other checks.
+    ///
+    /// # Errors
+    /// See [`State::begin`].
+    pub async fn begin_after(
+        &self,
+        _: SealUnchanged,
+        mut transaction: Transaction,
+    ) -> Result<OpenTransaction, Error> {
         transaction.signer = self.objects.seal().and_then(Seal::signer);
-        self.refuse_if_sealed_since().await?;
         let key = transaction_key(&transaction.id);
         let begun = self.create(&key, transaction.to_text(), Durability::Synced);
         match begun.await? {

@@ -117,7 +117,7 @@ fn sixteen_applies_at_once_take_over_one_state_file() {
 
     assert_unlocked(&estate);
     let published = crate::support::world::text(&server.store().objects[KEY].bytes);
-    assert_eq!(published.matches(r#""note": "third""#).count(), 16);
+    assert_eq!(published.matches(r#""note":"third""#).count(), 16);
 }
 
 #[test]

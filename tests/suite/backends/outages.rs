@@ -158,3 +158,30 @@ fn an_apply_that_deletes_its_own_bucket_leaves_all_other_records() {
     assert_eq!(estate.ends(0, "state list"), "kept\n");
     estate.ends(0, "plan -detailed-exitcode");
 }
+
+#[test]
+fn a_conflict_or_a_rate_limit_passes() {
+    for fault in [
+        Fault::Refuse(409, "ConditionalRequestConflict"),
+        Fault::Refuse(400, "Throttling"),
+    ] {
+        let (estate, server) = served(&[], "a: T");
+        fail_from_record(&server, fault, Duration::from_secs(2));
+        estate.apply();
+        assert_eq!(estate.deeds(), ["create a"]);
+    }
+}
+
+#[test]
+fn a_full_store_is_waited_for_only_once_there_are_results() {
+    const FULL: Fault = Fault::Refuse(507, "XMinioStorageFull");
+
+    let (estate, server) = served(&[], "a: T");
+    estate.ends(0, "plan");
+    server.fail(|it| (it.method == "PUT" && it.key.ends_with(".lock")).then_some(FULL));
+    has(&estate.ends(1, APPLY), "make room in the store");
+    assert_eq!(estate.deeds(), [""; 0]);
+
+    fail_from_record(&server, FULL, Duration::from_secs(2));
+    estate.apply();
+}

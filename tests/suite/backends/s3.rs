@@ -64,7 +64,7 @@ fn bare_tags_and_short_pages_change_nothing() {
     whole_life(&estate);
     let mut left = server.keys("");
     left.retain(|key| !key.starts_with("txn/"));
-    assert_eq!(left, ["meta.json", "outputs.json"]);
+    assert_eq!(left, ["cache/probe.1", "meta.json", "outputs.json"]);
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn open(place: &str) -> Arc<dyn ObjectStore> {
         return Arc::new(DirStore::new(place, place));
     };
     let options = pravo_bucket::Options {
-        patience: pravo_store::Patience::default(),
+        retry_budget: pravo_store::RetryBudget::default(),
         has_proxy: false,
         cache: Some("cache".into()),
         attempts: None,

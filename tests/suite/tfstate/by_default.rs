@@ -2,7 +2,6 @@
 
 use super::publish::pulled;
 use super::shared_folder::{Kind, Shared, apply};
-use crate::support::bucket::requests;
 use crate::support::commands::{APPLY, assert_unlocked, ended, shell};
 use crate::support::folder::{KEY, with_tfstate_in};
 use crate::support::world::{has, text, wait_until};
@@ -71,10 +70,7 @@ fn once_the_file_is_written_a_denial_and_a_missing_file_are_errors() {
 
     server.fail(|_| None);
     estate.ends(0, "apply -auto-approve -var note=two");
-    has(
-        &text(&server.store().objects[KEY].bytes),
-        r#""note": "two""#,
-    );
+    has(&text(&server.store().objects[KEY].bytes), r#""note":"two""#);
     assert_unlocked(&estate);
 
     server.store().objects.remove(KEY);
@@ -108,7 +104,11 @@ fn the_first_signal_writes_what_an_apply_has_finished() {
                 .unwrap()
                 .success()
         );
-        wait_until(|| text(&shared.file()).contains(r#""index_key": 1"#));
+        wait_until(|| {
+            text(&shared.file())
+                .replace(' ', "")
+                .contains(r#""index_key":1"#)
+        });
         assert!(job.try_wait().unwrap().is_none(), "{kind:?}");
 
         shared.let_go(3);
@@ -155,20 +155,4 @@ fn a_deleted_workspace_leaves_no_file_and_no_digest() {
         assert_eq!(shared.ends(0, "pravo", "workspace list"), "* default\n");
         assert!(shared.site.server().store().items.is_empty(), "{kind:?}");
     }
-}
-
-#[test]
-fn an_apply_that_publishes_sends_few_requests() {
-    let server = Server::start(&[]);
-    let (estate, _) = with_tfstate_in(&server);
-    estate.world.alter("backend.tf.json", |it| {
-        it["terraform"]["backend"]["s3"]["use_lockfile"] = true.into();
-    });
-    estate.ends(0, &format!("init -reconfigure -backend-config=key={KEY}"));
-    estate.apply();
-    estate.ends(0, "plan");
-
-    let line = "apply -auto-approve -minimal-refresh -var size=17";
-    let sent = requests(&estate, &server, line);
-    assert!(sent.len() <= 50, "{} requests: {sent:#?}", sent.len());
 }

@@ -2,7 +2,8 @@
 
 use super::account::AccountGuard;
 use super::profiles::{Profiles, variable};
-use super::role::{AssumedRole, WebToken, token_service};
+use super::role::{AssumedRole, BareStatus, WebToken, token_service};
+use crate::failure::{Answer, Api, Cause, TRY_LATER};
 use crate::lock;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
@@ -15,6 +16,7 @@ use aws_config::web_identity_token::WebIdentityTokenCredentialsProvider;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
+use aws_sdk_s3::error::{ConnectorError, ErrorMetadata};
 use pravo_model::BucketLocation;
 use pravo_model::meta::AssumeRole;
 use std::error::Error;
@@ -184,8 +186,37 @@ impl Explained {
             let short = innermost.split(['\n', '.']).next().filter(|_| is_chain);
             *reason = one_line(short.unwrap_or(innermost));
         }
+        if is_outage(error) {
+            return format!("{NO_CREDENTIALS}{reason}){TRY_LATER}");
+        }
         format!("{NO_CREDENTIALS}{reason}); {}", self.advice)
     }
+}
+
+/// Returns true if a service that gives out credentials can't be reached, or has trouble.
+fn is_outage(error: &CredentialsError) -> bool {
+    let is_passing = |status, code| {
+        let answer = Answer {
+            api: Api::Login,
+            status,
+            code,
+            message: "",
+        };
+        answer.cause() == Cause::Temporary
+    };
+
+    // The default chain has asked each source, and none applies to this machine.
+    let mut causes = std::iter::successors(Some(error as &dyn Error), |&error| error.source());
+    !matches!(error, CredentialsError::CredentialsNotLoaded(_))
+        && causes.any(|cause| {
+            let code = cause
+                .downcast_ref::<ErrorMetadata>()
+                .and_then(|it| it.code());
+            let bare = cause.downcast_ref::<BareStatus>();
+            cause.is::<ConnectorError>()
+                || code.is_some_and(|it| is_passing(400, it))
+                || bare.is_some_and(|it| is_passing(it.0, ""))
+        })
 }
 
 impl ProvideCredentials for Explained {

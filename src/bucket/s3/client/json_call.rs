@@ -4,7 +4,7 @@
 use super::connections::Connections;
 use super::profiles::variable;
 use super::{Setup, configured_endpoint};
-use crate::failure::{Cause, Failure, describe, in_time};
+use crate::failure::{Answer, Api, Cause, Failure, describe, in_time};
 use aws_credential_types::provider::ProvideCredentials;
 use aws_sdk_s3::primitives::{ByteStream, SdkBody};
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
@@ -191,27 +191,25 @@ impl Setup {
     }
 }
 
-/// A service answers 400 if a right, a table or a key is missing, and also if it limits the rate.
-fn refusal(call: &JsonCall, status: u16, answer: &Value) -> Failure {
-    let code = code_of(answer);
-    let message = answer["message"].as_str().or(answer["Message"].as_str());
-    let text = describe(
-        call.service.title,
+fn refusal(call: &JsonCall, status: u16, body: &Value) -> Failure {
+    let message = body["message"].as_str().or(body["Message"].as_str());
+    let answer = Answer {
+        api: Api::AwsJson,
         status,
-        code,
-        message.unwrap_or_default(),
-    );
+        code: code_of(body),
+        message: message.unwrap_or_default(),
+    };
 
-    let is_throttled = code.contains("Throttling") || code.contains("Exceeded");
-    match status {
-        400..=405 | 501 if !is_throttled => Failure {
-            cause: Cause::Denied,
-            text: format!("{text}; pravo needs {}:{}", call.service.name, call.action),
-        },
-        _ => Failure {
-            cause: Cause::Temporary,
-            text,
-        },
+    let failure = Failure {
+        cause: answer.cause(),
+        text: describe(call.service.title, status, answer.code, answer.message),
+    };
+    match failure.cause {
+        Cause::Denied => failure.with_advice(&format!(
+            "pravo needs {}:{}",
+            call.service.name, call.action
+        )),
+        _ => failure,
     }
 }
 

@@ -57,6 +57,18 @@ pub(super) fn token_service(
     Client::from_conf(config.build())
 }
 
+/// An answer of the token service that has no code.
+#[derive(Debug)]
+pub(super) struct BareStatus(pub(super) u16);
+
+impl fmt::Display for BareStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the token service answers {}", self.0)
+    }
+}
+
+impl std::error::Error for BareStatus {}
+
 /// Converts an error of the token service. One without a code would say only "Error".
 pub(super) fn refusal<E>(error: SdkError<E>) -> CredentialsError
 where
@@ -64,7 +76,7 @@ where
 {
     match error.raw_response().map(|it| it.status()) {
         Some(status) if error.code().is_none() && !status.is_success() => {
-            CredentialsError::provider_error(format!("the token service answers {status}"))
+            CredentialsError::provider_error(BareStatus(status.as_u16()))
         }
         _ => CredentialsError::provider_error(error),
     }

@@ -8,9 +8,11 @@
 
 use super::init_record::InitRecord;
 use super::link::compare::{EarlyComparison, TfstateStatus, compare};
+use super::link::take_over::sync_of;
 use super::{Folder, workspace};
-use crate::context::Context;
+use crate::context::{Context, EarlyState};
 use crate::error::Error;
+use crate::parallel;
 use crate::tfstate::TfstateContents;
 use pravo_actors::plugins::{Lock, Source, TERRAFORM_LOCK_FILE};
 use pravo_model::meta::{Dialect, TfstateSync};
@@ -138,8 +140,12 @@ impl Folder<'_> {
 
     /// Also notes the release.
     fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
-        let meta = self.storage.peek_at_meta(&settings.state)?;
-        let sync = meta.and_then(|it| it.terraform).unwrap_or_default();
+        let state = self.storage.peek(&settings.state)?;
+        let sync = state
+            .as_ref()
+            .and_then(sync_of)
+            .cloned()
+            .unwrap_or_default();
         let tfstate = settings
             .backend
             .as_ref()
@@ -149,8 +155,15 @@ impl Folder<'_> {
         // A file that is about to be taken over takes precedence over the sync record.
         let mut dialect = self.recorded_dialect(&sync);
         let mut release = sync.imported().and_then(|it| it.release);
+        let mut is_only_state = false;
         if let Some(tfstate) = tfstate.filter(|_| !sync.has_unexported_changes()) {
-            let status = compare(self, tfstate, &sync)?;
+            // Opening the state reports a second one.
+            let backend = settings.backend.as_ref().filter(|_| state.is_some());
+            let is_only =
+                || backend.is_some_and(|it| self.refuse_second_state(it, &settings.state).is_ok());
+            let status;
+            (is_only_state, status) = parallel::join(is_only, || compare(self, tfstate, &sync));
+            let status = status?;
             if let TfstateStatus::New(file) = &status
                 && sync.is_superseded_by(&file.version)
             {
@@ -165,8 +178,20 @@ impl Folder<'_> {
             }
             .keep(self);
         }
+        if let Ok(mut early) = self.folder_facts.early_state.lock() {
+            *early = state.map(|state| EarlyState {
+                location: settings.state.clone(),
+                state,
+                is_only_state,
+            });
+        }
         self.folder_facts.release.get_or_init(|| release);
         Ok(dialect)
+    }
+
+    /// Returns what the search for the dialect has read of the state, once.
+    pub(crate) fn take_early_state(&self) -> Option<EarlyState> {
+        self.folder_facts.early_state.lock().ok()?.take()
     }
 
     /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once

@@ -42,6 +42,7 @@ use pravo_model::meta::{Publishing, TfstateSync};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
 use std::cell::Cell;
+use stored_file::last_seen_in_bucket;
 use take_over::{name_of, sync_of};
 
 /// The link of one stored state, for the time in which a command writes it.
@@ -140,7 +141,7 @@ impl TfstateLink {
             .recorded_dialect(&opened)
             .unwrap_or_else(|| folder.dialect());
         let is_current = folder.wait(self.state.change_sync(|sync| {
-            sync.follow_settings(backend.place.digest(), folder.publish_setting());
+            self.note_settings(sync);
             sync.begin_changes(Some(dialect));
             sync.imported() == opened.imported()
         }))?;
@@ -166,13 +167,26 @@ impl TfstateLink {
 
         let follow = |sync: &mut TfstateSync| {
             let before = sync.clone();
-            sync.follow_settings(backend.place.digest(), folder.publish_setting());
+            self.note_settings(sync);
             *sync != before
         };
         if sync_of(&self.state).is_some_and(|it| follow(&mut it.clone())) {
             folder.wait(self.state.change_sync(follow))?;
         }
         Ok(())
+    }
+
+    /// Notes the place, `publish_tfstate`, and the version of the file that this command has seen.
+    fn note_settings(&self, sync: &mut TfstateSync) {
+        let place = &self.backend.place;
+        sync.follow_settings(place.digest(), self.folder().publish_setting());
+        if let Some(seen) = place
+            .tfstate
+            .as_ref()
+            .and_then(|it| last_seen_in_bucket(&self.context, it))
+        {
+            sync.note_stored(&seen);
+        }
     }
 
     /// Takes Terraform's lock if the state publishes under it, and else checks that it is free.
@@ -237,7 +251,13 @@ impl TfstateLink {
         };
 
         let folder = self.folder();
-        let mut before = folder.current_sync(&self.state)?;
+
+        // Beside other jobs, an older sync record would cost a download of the file.
+        let is_alone = self.share.as_ref().is_some_and(|it| it.is_first);
+        let mut before = match sync_of(&self.state.as_last_seen()).filter(|_| is_alone) {
+            Some(sync) => sync.clone(),
+            None => folder.current_sync(&self.state)?,
+        };
         loop {
             match compare(&folder, place, &before)? {
                 TfstateStatus::Known(_) => return Ok(false),

@@ -1,6 +1,6 @@
 //! The transitions of a sync record. Nothing else changes one.
 
-use super::{Dialect, Publishing, TfstateSync};
+use super::{Dialect, Publishing, StoredVersion, TfstateSync};
 use crate::TransactionId;
 use crate::terraform::TfstateVersion;
 
@@ -77,6 +77,7 @@ impl TfstateSync {
     pub fn migrate(&mut self, default: Publishing, left_over: Option<&TfstateVersion>) {
         self.may_lack_file = true;
         self.path_in_repository = None;
+        self.stored = None;
         let is_asked = self.publishes && !self.publishes_by_default;
         if !is_asked && (default == Publishing::OnDisk || self.publishes_by_default) {
             self.publish_unasked(default);
@@ -165,6 +166,7 @@ impl TfstateSync {
             dialect: copy.dialect,
             has_written_before: before.into_iter().chain([copy]).any(Self::has_ever_written),
             path_in_repository: None,
+            stored: None,
             ..publisher.unwrap_or(copy).clone()
         };
         self.begin_changes(None);
@@ -173,6 +175,16 @@ impl TfstateSync {
 
 /// The versions that pravo writes.
 impl TfstateSync {
+    /// Notes the version that a bucket has given a known file, unless a later file is noted.
+    pub fn note_stored(&mut self, seen: &StoredVersion) {
+        let is_outdated = self
+            .stored()
+            .is_some_and(|it| it.file.serial > seen.file.serial);
+        if self.knows(&seen.file.sha256) && !is_outdated {
+            self.stored = Some(seen.clone());
+        }
+    }
+
     /// Notes an export, and returns its serial number. `pulled` is the version that a pull has.
     pub fn note_export(&mut self, pulled: &TfstateVersion) -> u64 {
         let is_first = self.exports == 0 && self.published.is_none();

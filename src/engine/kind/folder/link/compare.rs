@@ -2,7 +2,7 @@
 //! pravo has seen, a new one, or missing.
 
 use super::decide::{self, Difference};
-use super::stored_file::read_tfstate;
+use super::stored_file::{Reading, StoredFile, read_tfstate};
 use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
@@ -46,7 +46,16 @@ pub(crate) fn read_text(
     place: &Tfstate,
     sync: &TfstateSync,
 ) -> Result<Option<String>, Error> {
-    let mut bytes = read_tfstate(context, place)?;
+    text_of(context, place, &StoredFile::read(context, place)?, sync)
+}
+
+fn text_of(
+    context: &Context,
+    place: &Tfstate,
+    file: &StoredFile,
+    sync: &TfstateSync,
+) -> Result<Option<String>, Error> {
+    let mut bytes = file.bytes();
     // Once pravo has a state, such a file may be there only to be locked.
     if bytes.take_if(|it| it.is_empty()).is_some() && !sync.is_claimed() {
         context.warn_once(format!(
@@ -86,7 +95,15 @@ pub(crate) fn compare(
         };
         Some(text)
     } else {
-        read_text(context, place, sync)?
+        let file = match StoredFile::read_if_changed(context, place, sync, |it| sync.knows(it))? {
+            Reading::Unchanged(stored) => return Ok(TfstateStatus::Known(stored.file.sha256)),
+            Reading::Read(file) => file,
+        };
+        let text = text_of(context, place, &file, sync)?;
+        if let Some(text) = &text {
+            file.remember(context, place, || version_of(text));
+        }
+        text
     };
     let Some(text) = text else {
         if sync.imported().is_some() && !sync.has_finished_import() {

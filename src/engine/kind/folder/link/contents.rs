@@ -9,6 +9,7 @@ use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{AttributePath, Outputs, PathStep, Record, TransactionId, json};
 use pravo_store::{Records, State};
+use serde_json::Value;
 use std::collections::HashSet;
 
 /// All that goes into a state file.
@@ -50,14 +51,12 @@ impl ExportContents {
         })
     }
 
-    /// Returns the text of the state file, with another serial number.
-    pub(crate) fn text_at(&mut self, context: &Context, serial: u64) -> Result<String, Error> {
-        self.tfstate_extras.version.serial = serial;
-        self.text(context)
-    }
-
     /// Returns the text of the state file.
     pub(crate) fn text(&self, context: &Context) -> Result<String, Error> {
+        Ok(json::pretty(&self.json(context)?))
+    }
+
+    pub(super) fn json(&self, context: &Context) -> Result<Value, Error> {
         let records = Vec::from_iter(&self.records);
         let export = tfstate::export(
             &records,
@@ -65,7 +64,7 @@ impl ExportContents {
             &self.tfstate_extras,
             &context.command_hints(),
         )?;
-        Ok(json::pretty(&export.file))
+        Ok(export.file)
     }
 }
 
@@ -88,27 +87,43 @@ pub(crate) fn records_for_file<'a>(
 /// Returns the lineage and the serial that a pull has now.
 pub(crate) fn pulled_version(context: &Context, state: &State) -> Result<TfstateVersion, Error> {
     let mut version = last_version(state);
-
-    if !sync_of(state).is_none_or(TfstateSync::is_ahead) {
+    if !is_ahead(state) {
         return Ok(version);
     }
 
-    let start = sync_of(state)
-        .and_then(TfstateSync::newer_after)
-        .map_or("", TransactionId::as_str);
-    let (begun, locks) = context
-        .wait(async { tokio::try_join!(state.transaction_ids_after(start), state.list_locks()) })?;
-    let locks = locks.found;
+    let locker = context.locker(state.clone());
+    let (begun, listing) = context
+        .wait(async { tokio::try_join!(newer_transactions(state), locker.lock_listing()) })?;
+    let locks = listing.read.found;
     let running = HashSet::<_>::from_iter(
         locks
             .iter()
-            .filter_map(|it| it.txn.as_ref())
-            .map(TransactionId::as_str),
+            .filter_map(|it| Some(it.txn.as_ref()?.as_str())),
     );
 
     let ended = begun.iter().filter(|id| !running.contains(id.as_str()));
     version.serial = version.serial.saturating_add(ended.count() as u64);
     Ok(version)
+}
+
+/// Returns the most by which the serial of a pull is above that of the last file.
+pub(super) fn lead_of_pulls(context: &Context, state: &State) -> Result<u64, Error> {
+    if !is_ahead(state) {
+        return Ok(0);
+    }
+    Ok(context.wait(newer_transactions(state))?.len() as u64)
+}
+
+fn is_ahead(state: &State) -> bool {
+    sync_of(state).is_none_or(TfstateSync::is_ahead)
+}
+
+/// Returns the IDs of the transactions that the last file lacks.
+async fn newer_transactions(state: &State) -> Result<Vec<String>, pravo_store::Error> {
+    let start = sync_of(state).and_then(TfstateSync::newer_after);
+    state
+        .transaction_ids_after(start.map_or("", TransactionId::as_str))
+        .await
 }
 
 /// Finds the types that an earlier release has not recorded. Like

@@ -4,10 +4,10 @@
 use crate::context::Context;
 use crate::error::Error;
 use md5::{Digest, Md5};
-use pravo_bucket::Bucket;
+use pravo_bucket::{Bucket, Change};
 use pravo_model::Diagnostic;
 use pravo_spec::terraform::Tfstate;
-use pravo_store::ObjectStore;
+use pravo_store::{Object, ObjectStore, Version};
 use std::sync::Arc;
 
 /// The item that holds the MD5 of a file.
@@ -45,12 +45,27 @@ impl<'a> DigestItem<'a> {
 
     /// Writes the item. Other jobs may write the file and the item in between. So each checks the
     /// file afterwards, and the last of them leaves the two in agreement.
-    pub(crate) fn update(&self) -> Result<(), Error> {
-        let mut written = None;
-        while let Some(md5) = self.of_file()?.filter(|it| Some(it) != written.as_ref()) {
+    /// `own` is the text that this job has just written or found, with its version in the bucket.
+    pub(super) fn update(&self, own: Option<(&str, Version)>) -> Result<(), Error> {
+        let of_object = |it: Object| (md5_of(&it.bytes), it.version);
+        let mut file = match own {
+            Some((text, version)) => Some((md5_of(text.as_bytes()), version)),
+            None => self
+                .context
+                .wait(self.bucket.get(&self.place.path))?
+                .map(of_object),
+        };
+
+        while let Some((md5, version)) = file {
             self.context
                 .wait(self.bucket.put_digest(self.table, &self.key, &md5))?;
-            written = Some(md5);
+            file = match self
+                .context
+                .wait(self.bucket.get_if_changed(&self.place.path, &version))?
+            {
+                Change::Unchanged => None,
+                Change::Changed(object) => object.map(of_object).filter(|it| it.0 != md5),
+            };
         }
         Ok(())
     }
@@ -104,6 +119,10 @@ impl<'a> DigestItem<'a> {
 
     fn of_file(&self) -> Result<Option<String>, Error> {
         let object = self.context.wait(self.bucket.get(&self.place.path))?;
-        Ok(object.map(|it| format!("{:x}", Md5::digest(&it.bytes))))
+        Ok(object.map(|it| md5_of(&it.bytes)))
     }
+}
+
+fn md5_of(bytes: &[u8]) -> String {
+    format!("{:x}", Md5::digest(bytes))
 }

@@ -9,7 +9,7 @@ use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
 use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::meta::{Publishing, TfstateSync};
-use pravo_model::terraform::{LockInfo, TfstateVersion};
+use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::terraform::{Backend, Place, Tfstate};
 use pravo_store::{Overwrite, State};
@@ -196,8 +196,7 @@ impl Folder<'_> {
         }
         self.forget_local_file(old);
         local_file::back_up(&self.storage, place)?;
-        file.replace(self, place, &LockInfo::default(), "")
-            .map(drop)
+        file.replace_on_disk(self, place, "").map(drop)
     }
 
     /// Returns the version of a file at the new place, if it has the lineage of the state.

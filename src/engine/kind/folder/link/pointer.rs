@@ -90,7 +90,7 @@ impl StatePointer {
 
 impl Folder<'_> {
     /// Fails if the pointer of the backend leads to another state than the one at `location`.
-    pub(super) fn refuse_second_state(
+    pub(crate) fn refuse_second_state(
         &self,
         backend: &Backend,
         location: &StateLocation,

@@ -4,14 +4,16 @@
 //! stays.
 
 use super::TfstateLink;
-use super::publisher::Publisher;
+use super::publisher::{Attempt, Publisher};
 use super::take_over::sync_of;
 use crate::cancel::CancelToken;
 use crate::error::Error;
+use crate::parallel;
 use crate::retry::{self, AttemptScope};
 use pravo_model::Diagnostic;
 use pravo_model::meta::Publishing;
 use pravo_store::StoppedJobs;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// The time to wait for other commands that are writing a local file.
@@ -133,13 +135,36 @@ impl TfstateLink {
 
     /// Takes or renews the share in the lock, and writes one version.
     fn write(&mut self, stopped: &mut StoppedJobs) -> Result<(), Error> {
-        self.hold_lock(&CancelToken::default())?;
+        let prepared = self.renew_and_prepare()?;
         let Some((publisher, share)) = self.publisher().zip(self.share.as_ref()) else {
             return Ok(());
         };
 
         stopped.clone_from(&share.stopped);
-        publisher.run(&share.own, stopped.running > 1)
+        publisher.run(&share.own, stopped.running > 1, prepared)
+    }
+
+    /// Takes or renews the share. A job that has been alone in a bucket makes the first reads for
+    /// its version meanwhile, since the write of the file has a condition of its own.
+    fn renew_and_prepare(&mut self) -> Result<Option<Attempt>, Error> {
+        let is_in_bucket = self.place().is_some_and(|it| it.bucket.is_some());
+        let Some(share) = self
+            .share
+            .take_if(|it| is_in_bucket && it.stopped.running <= 1)
+        else {
+            return self.hold_lock(&CancelToken::default()).map(|()| None);
+        };
+
+        let (share, storage) = (Mutex::new(share), &self.context.storage);
+        let renew = || {
+            share
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .renew(storage)
+        };
+        let (renewed, prepared) = parallel::join(renew, || self.publisher()?.prepare().ok()?);
+        self.share = Some(share.into_inner().unwrap_or_else(PoisonError::into_inner));
+        renewed.map(|()| prepared)
     }
 
     fn publisher(&self) -> Option<Publisher<'_>> {

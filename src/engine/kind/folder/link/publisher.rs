@@ -3,7 +3,8 @@
 //! Several jobs may publish at once, since they share Terraform's lock. They coordinate through
 //! the [`TfstateSync`] in the state's metadata. One attempt has these steps:
 //!
-//! 1. Read the file, and check that pravo has imported or written that version.
+//! 1. Read the file, or only its version in a bucket, and check that pravo has imported or written
+//! that version.
 //! 2. Reserve a serial number (`begin_version`), and only then read the records.
 //! 3. Record the digest of the new text (`announce`), so that pravo recognises it after a kill.
 //! 4. Write the file on the condition that it has not changed since step 1. Otherwise start over.
@@ -20,29 +21,35 @@
 //!   Terraform's later changes only if they are based on a complete version.
 
 use super::compare::{is_known, missing};
+use super::contents::lead_of_pulls;
 use super::decide::{self, PresentFile, Replacement};
 use super::digest::DigestItem;
-use super::stored_file::StoredFile;
-use super::take_over::sync_of;
+use super::stored_file::{Reading, StoredFile, last_seen_in_bucket};
+use super::take_over::{last_version, sync_of};
 use super::{ExportContents, pulled_version};
 use crate::backend::local_file;
 use crate::backend::lock_share::takes_turns;
 use crate::error::Error;
 use crate::kind::folder::Folder;
+use crate::parallel;
 use crate::tfstate::{has_same_contents, is_encrypted, version_of};
+use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Confirmation, Publishing, TfstateSync};
 use pravo_model::terraform::{LockInfo, TfstateVersion};
-use pravo_model::{Diagnostic, StateLocation, TransactionId};
+use pravo_model::{Diagnostic, StateLocation, TransactionId, json};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_store::{LastMeta, State};
+use pravo_store::{State, Version};
+use serde_json::Value;
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// The maximum number of attempts while other jobs write the file too.
 const MAX_ATTEMPTS: usize = 100;
 
-/// The time for which a job waits for the write of another, which may have been killed.
-const MAX_WAIT: Duration = Duration::from_secs(10);
+/// The time for which a job waits for the write of another, which may have been killed. A large
+/// file takes longer, so it grows by a second for each so many bytes.
+const SHORTEST_WAIT: Duration = Duration::from_secs(10);
+const BYTES_PER_SECOND: u64 = 500_000;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const MAX_PAUSE: Duration = Duration::from_secs(4);
@@ -65,6 +72,13 @@ struct CurrentFile {
     state: State,
 }
 
+/// The reads that an attempt starts from.
+pub(super) struct Attempt {
+    current: CurrentFile,
+    /// The most by which the serial number of a pull is above that of the last file.
+    lead: u64,
+}
+
 impl Publisher<'_> {
     /// Returns true if a command without the lock has to publish, or to release the lock of a
     /// stopped job.
@@ -78,7 +92,7 @@ impl Publisher<'_> {
             let stopped = context.wait(context.locker(self.state.clone()).stopped_jobs())?;
             return Ok(!(takes_turns(self.place) && stopped.running > 0));
         }
-        let Some(CurrentFile { file, state, .. }) = self.read()? else {
+        let Some(current) = self.read()? else {
             return Ok(false);
         };
 
@@ -86,24 +100,49 @@ impl Publisher<'_> {
             let is_only_version = sync.has_replaced_import() || !sync.has_written();
             !sync.is_ahead() && (is_only_version || self.is_in_each_checkout())
         };
-        let Some(text) = file
-            .text()
-            .filter(|_| sync_of(&state).is_some_and(is_confirmed))
-        else {
+        let sync = sync_of(&current.state).filter(|it| is_confirmed(it));
+        let Some((sync, present)) = sync.zip(current.version.as_ref()) else {
             return Ok(true);
         };
 
-        let pulled = ExportContents::read(context, &state, pulled_version(context, &state)?)?;
-        let pulled = pulled.text(context)?;
-        let is_imported = !sync_of(&state).is_some_and(TfstateSync::has_written);
-        if text != pulled && !(is_imported && has_same_contents(&text, &pulled)) {
+        let pulled = pulled_version(context, &current.state)?;
+        let mut file =
+            ExportContents::read(context, &current.state, pulled.clone())?.json(context)?;
+        let text = self.text_at(&mut file, pulled.serial);
+        let is_equal_import = || {
+            !sync.has_written()
+                && current
+                    .file
+                    .text()
+                    .is_some_and(|it| has_same_contents(&it, &text))
+        };
+        if sha256_hex(text.as_bytes()) != present.sha256 && !is_equal_import() {
             return Ok(true);
         }
         DigestItem::of(context, self.place)?.map_or(Ok(false), |it| Ok(!it.is_current()?))
     }
 
-    /// Makes attempts until the file has this job's changes.
-    pub(super) fn run(&self, lock: &LockInfo, is_lock_shared: bool) -> Result<(), Error> {
+    /// Makes the reads that an attempt starts from. Returns `None` if the file needs no write.
+    pub(super) fn prepare(&self) -> Result<Option<Attempt>, Error> {
+        let (context, seen) = (&*self.folder, self.state.as_last_seen());
+        let (lead, current) = parallel::join(|| lead_of_pulls(context, &seen), || self.read());
+        current?
+            .map(|current| {
+                Ok(Attempt {
+                    current,
+                    lead: lead?,
+                })
+            })
+            .transpose()
+    }
+
+    /// Makes attempts until the file has this job's changes. The first one may be `prepared`.
+    pub(super) fn run(
+        &self,
+        lock: &LockInfo,
+        is_lock_shared: bool,
+        mut prepared: Option<Attempt>,
+    ) -> Result<(), Error> {
         let mut serial_at_end = None;
         for _ in 0..MAX_ATTEMPTS {
             let mut awaited = None;
@@ -119,11 +158,15 @@ impl Publisher<'_> {
                 awaited = Some(sync);
             }
 
-            let Some(current) = self.read()? else {
+            let attempt = match prepared.take().filter(|_| !is_lock_shared) {
+                None => self.prepare()?,
+                prepared => prepared,
+            };
+            let Some(attempt) = attempt else {
                 return Ok(());
             };
-            if self.write(current, lock, awaited.as_ref())? {
-                return DigestItem::of(&self.folder, self.place)?.map_or(Ok(()), |it| it.update());
+            if self.write(attempt, lock, awaited.as_ref())? {
+                return Ok(());
             }
         }
         Err(Error::failed(format!("others keep writing {}", self.place)))
@@ -136,12 +179,15 @@ impl Publisher<'_> {
         mut sync: TfstateSync,
         serial_at_end: u64,
     ) -> Result<TfstateSync, Error> {
+        let size = sync.stored().map_or(0, |it| it.size);
+        let longest = SHORTEST_WAIT + Duration::from_secs(size / BYTES_PER_SECOND);
+
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         while let Some(covered) = sync.covered_serial()
             && covered <= serial_at_end
             && Some(covered) < sync.highest_serial()
-            && started.elapsed() < MAX_WAIT
+            && started.elapsed() < longest
         {
             std::thread::sleep(self.folder.locker(self.state.clone()).jittered(pause));
             pause = (pause * 2).min(MAX_PAUSE);
@@ -154,7 +200,22 @@ impl Publisher<'_> {
     /// pravo's changes.
     fn read(&self) -> Result<Option<CurrentFile>, Error> {
         let context = &*self.folder;
-        let mut file = StoredFile::read(context, self.place)?;
+        let state = self.state.as_last_seen();
+        let sync = sync_of(&state).cloned().unwrap_or_default();
+        let is_own = |digest: &str| sync.has_published(digest);
+        let mut file = match StoredFile::read_if_changed(context, self.place, &sync, is_own)? {
+            Reading::Read(file) => file,
+
+            // If the sync record has changed since, the condition of its next write finds out.
+            Reading::Unchanged(stored) => {
+                self.folder.refuse_to_publish(self.backend, &state)?;
+                return Ok(Some(CurrentFile {
+                    file: StoredFile::at(&stored),
+                    version: Some(stored.file),
+                    state,
+                }));
+            }
+        };
         loop {
             let state = self.folder.reopen(self.state)?;
             self.folder.refuse_to_publish(self.backend, &state)?;
@@ -165,6 +226,9 @@ impl Publisher<'_> {
             let refusal = match verdict {
                 Ok(true) => {
                     let version = text.as_deref().map(version_of);
+                    if let Some(version) = &version {
+                        file.remember(context, self.place, || version.clone());
+                    }
                     return Ok(Some(CurrentFile {
                         file,
                         version,
@@ -218,7 +282,7 @@ impl Publisher<'_> {
     /// imported the file, or has reserved a serial number since `awaited` was read.
     fn write(
         &self,
-        current: CurrentFile,
+        Attempt { current, lead }: Attempt,
         lock: &LockInfo,
         awaited: Option<&TfstateSync>,
     ) -> Result<bool, Error> {
@@ -226,14 +290,14 @@ impl Publisher<'_> {
         let locker = context.storage.writer(current.state)?;
         let state = locker.state();
         let opened = sync_of(state).cloned().unwrap_or_default();
-        let mut last = LastMeta::default();
-        let mut change_sync = |change: &mut dyn FnMut(&mut TfstateSync) -> bool| {
-            context.wait(state.change_sync_after(&mut last, |sync| {
-                change(sync) && sync.imported() == opened.imported()
-            }))
+        let change_sync = |change: &mut dyn FnMut(&mut TfstateSync) -> bool| {
+            context.wait(
+                state.change_sync(|sync| change(sync) && sync.imported() == opened.imported()),
+            )
         };
 
-        let pulled = pulled_version(context, state)?;
+        let mut pulled = last_version(state);
+        pulled.serial = pulled.serial.saturating_add(lead);
         let mut serial = 0;
         let is_begun = change_sync(&mut |sync| {
             let is_first = awaited.is_none_or(|it| it.highest_serial() == sync.highest_serial());
@@ -243,9 +307,12 @@ impl Publisher<'_> {
         if !is_begun {
             return Ok(false);
         }
-        let mut change_sync = |change: &mut dyn FnMut(&mut TfstateSync)| {
+        let change_sync = |change: &mut dyn FnMut(&mut TfstateSync)| {
             change_sync(&mut |sync| {
                 change(sync);
+                if let Some(seen) = last_seen_in_bucket(context, self.place) {
+                    sync.note_stored(&seen);
+                }
                 true
             })
         };
@@ -254,53 +321,90 @@ impl Publisher<'_> {
         // An apply that took them earlier still holds them, so `running_apply` finds it.
         let read_at = TransactionId::make(&*context.clock());
         let is_idle = context.storage.running_apply(&locker)?.is_none();
-        let mut contents = ExportContents::read(context, state, pulled)?;
-
+        let lineage = pulled.lineage.clone();
+        let mut file = ExportContents::read(context, state, pulled)?.json(context)?;
         let confirmation = Confirmation {
             begun: serial,
             idle_at: Some(&read_at).filter(|_| is_idle),
             is_in_each_checkout: self.is_in_each_checkout(),
         };
 
-        let present = current.file.text();
-        let version = match current.version {
-            Some(old)
-                if opened.has_published(&old.sha256)
-                    && old.serial >= opened.last_serial()
-                    && present == Some(contents.text_at(context, old.serial)?) =>
-            {
-                old
-            }
-            old => {
-                let text = contents.text_at(context, serial)?;
-
-                // Like Terraform, an apply that changes nothing leaves its file alone.
-                let is_imported = !opened.has_written()
-                    && old
-                        .as_ref()
-                        .is_some_and(|it| it.sha256 == opened.imported_digest());
-                if is_imported && present.is_some_and(|it| has_same_contents(&it, &text)) {
-                    return change_sync(&mut |sync| sync.keep_import(confirmation));
-                }
-                if self.place.is_local() && !self.has_backup.get() {
-                    local_file::back_up(&context.storage, self.place)?;
-                    self.has_backup.set(true);
-                }
-
-                let new = version_of(&text);
-                tracing::debug!(file = %self.place, serial, is_idle, "publishing the state");
-                let is_announced = change_sync(&mut |sync| sync.announce(&new, old.as_ref()))?;
-                if !is_announced || !current.file.replace(context, self.place, lock, &text)? {
-                    return Ok(false);
-                }
-                new
-            }
+        // Like Terraform, an apply that changes nothing leaves the file alone.
+        let old = current.version;
+        let is_last = |it: &&TfstateVersion| {
+            opened.has_published(&it.sha256) && it.serial >= opened.last_serial()
         };
-
-        if self.publishing == Publishing::OnDisk {
-            self.folder.note_local_file(self.place, state, &version);
+        if let Some(old) = old.as_ref().filter(is_last)
+            && sha256_hex(self.text_at(&mut file, old.serial).as_bytes()) == old.sha256
+        {
+            self.note_local_file(state, old);
+            let is_confirmed = change_sync(&mut |sync| sync.confirm(old, confirmation))?;
+            return self.update_digest(None).map(|()| is_confirmed);
         }
-        change_sync(&mut |sync| sync.confirm(&version, confirmation))
+
+        let text = self.text_at(&mut file, serial);
+        drop(file);
+        let is_imported = !opened.has_written()
+            && old
+                .as_ref()
+                .is_some_and(|it| it.sha256 == opened.imported_digest());
+        if is_imported
+            && current
+                .file
+                .text()
+                .is_some_and(|it| has_same_contents(&it, &text))
+        {
+            let is_kept = change_sync(&mut |sync| sync.keep_import(confirmation))?;
+            return self.update_digest(None).map(|()| is_kept);
+        }
+
+        if self.place.is_local() && !self.has_backup.get() {
+            local_file::back_up(&context.storage, self.place)?;
+            self.has_backup.set(true);
+        }
+        let new = TfstateVersion {
+            lineage,
+            serial,
+            sha256: sha256_hex(text.as_bytes()),
+            ..TfstateVersion::default()
+        };
+        tracing::debug!(file = %self.place, serial, is_idle, "publishing the state");
+        let is_announced = change_sync(&mut |sync| sync.announce(&new, old.as_ref()))?;
+        if !is_announced
+            || !current
+                .file
+                .replace(context, self.place, lock, &text, &new)?
+        {
+            return Ok(false);
+        }
+        self.note_local_file(state, &new);
+        let is_confirmed = change_sync(&mut |sync| sync.confirm(&new, confirmation))?;
+        self.update_digest(Some(&text)).map(|()| is_confirmed)
+    }
+
+    /// Returns the text of a file with a serial number. In a bucket it is as compact as OpenTofu's.
+    fn text_at(&self, file: &mut Value, serial: u64) -> String {
+        file["serial"] = serial.into();
+        match self.place.bucket {
+            Some(_) => format!("{file}\n"),
+            None => json::pretty(file),
+        }
+    }
+
+    fn note_local_file(&self, state: &State, version: &TfstateVersion) {
+        if self.publishing == Publishing::OnDisk {
+            self.folder.note_local_file(self.place, state, version);
+        }
+    }
+
+    /// Gives DynamoDB the digest of the file. `written` is its text, if this job has just written
+    /// it.
+    fn update_digest(&self, written: Option<&str>) -> Result<(), Error> {
+        let Some(item) = DigestItem::of(&self.folder, self.place)? else {
+            return Ok(());
+        };
+        let seen = last_seen_in_bucket(&self.folder, self.place);
+        item.update(written.zip(seen.map(|it| Version::new(&it.tag))))
     }
 
     /// Returns true if checkouts share the state, and each has a file of its own. Without the

@@ -6,12 +6,13 @@ use super::digest::DigestItem;
 use crate::backend::{local_file, server};
 use crate::context::Context;
 use crate::error::Error;
-use pravo_bucket::Bucket;
-use pravo_model::meta::Cloud;
-use pravo_model::terraform::LockInfo;
+use pravo_bucket::{Bucket, Change};
+use pravo_model::meta::{Cloud, StoredVersion, TfstateSync};
+use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_model::{BucketLocation, StateLocation};
 use pravo_spec::terraform::Tfstate;
 use pravo_store::{Durability, ObjectStore, Version, WriteOutcome};
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// The state file as it was at one moment.
@@ -23,7 +24,69 @@ pub(crate) struct StoredFile {
     version: Option<Version>,
 }
 
+/// The result of a read that may be spared.
+pub(super) enum Reading {
+    /// The file in a bucket still has this version, and was not downloaded.
+    Unchanged(StoredVersion),
+    Read(StoredFile),
+}
+
 impl StoredFile {
+    /// Reads the state file, unless it is still the last one that this command or the sync record
+    /// has seen in the bucket. `is_enough` says if the digest of that one is all that is needed.
+    pub(super) fn read_if_changed(
+        context: &Context,
+        place: &Tfstate,
+        sync: &TfstateSync,
+        is_enough: impl Fn(&str) -> bool,
+    ) -> Result<Reading, Error> {
+        let seen = last_seen_in_bucket(context, place)
+            .into_iter()
+            .chain(sync.stored().cloned());
+        let last = seen
+            .filter(|it| is_enough(&it.file.sha256))
+            .min_by_key(|it| Reverse(it.file.serial));
+        let Some((location, last)) = place.bucket.as_ref().zip(last) else {
+            return Self::read(context, place).map(Reading::Read);
+        };
+
+        let bucket = context.storage.file_bucket(location)?;
+        Ok(
+            match context.wait(bucket.get_if_changed(&place.path, &Version::new(&last.tag)))? {
+                Change::Unchanged => Reading::Unchanged(last),
+                Change::Changed(object) => {
+                    let (bytes, version) = object.map(|it| (it.bytes, it.version)).unzip();
+                    Reading::Read(Self { bytes, version })
+                }
+            },
+        )
+    }
+
+    /// Returns a file in a bucket without its bytes, which is enough to replace it.
+    pub(super) fn at(stored: &StoredVersion) -> Self {
+        Self {
+            bytes: None,
+            version: Some(Version::new(&stored.tag)),
+        }
+    }
+
+    /// Lets the rest of the command recognise this file by its version in the bucket.
+    pub(super) fn remember(
+        &self,
+        context: &Context,
+        place: &Tfstate,
+        file: impl FnOnce() -> TfstateVersion,
+    ) {
+        if let Some((version, bytes)) = self.version.as_ref().zip(self.bytes.as_ref()) {
+            remember(context, place, version, bytes.len(), file());
+        }
+    }
+
+    /// Returns its bytes, unless it is absent.
+    pub(super) fn bytes(&self) -> Option<&[u8]> {
+        self.bytes.as_deref()
+    }
+
     /// Reads the state file of a place.
     pub(crate) fn read(context: &Context, place: &Tfstate) -> Result<Self, Error> {
         let (bytes, version) = match (&place.bucket, &place.server) {
@@ -46,25 +109,45 @@ impl StoredFile {
         Some(pravo_spec::decode(bytes).text)
     }
 
-    /// Writes a new text over this version, under a lock that the caller holds. Returns false if
-    /// the file has changed since it was read.
-    pub(crate) fn replace(
+    /// Writes a new text over this version, under a lock that the caller holds. `new` describes
+    /// that text. Returns false if the file has changed since it was read.
+    pub(super) fn replace(
         &self,
         context: &Context,
         place: &Tfstate,
         lock: &LockInfo,
         text: &str,
+        new: &TfstateVersion,
     ) -> Result<bool, Error> {
         let old = self.bytes.as_deref();
         match (&place.bucket, &place.server) {
-            (Some(bucket), _) => self.replace_object(context, place, bucket, lock, text),
+            (Some(bucket), _) => match self.replace_object(context, place, bucket, lock, text)? {
+                WriteOutcome::Done(version) => {
+                    remember(context, place, &version, text.len(), new.clone());
+                    Ok(true)
+                }
+                WriteOutcome::Refused => Ok(false),
+            },
             (None, Some(host)) => server::ask(&context.storage, place, host, |it| {
                 it.replace(lock, old, text)
             }),
-            (None, None) => {
-                local_file::replace(&context.storage, place, old.unwrap_or_default(), text)
-            }
+            (None, None) => self.replace_on_disk(context, place, text),
         }
+    }
+
+    /// Like [`StoredFile::replace`], for a local file.
+    pub(crate) fn replace_on_disk(
+        &self,
+        context: &Context,
+        place: &Tfstate,
+        text: &str,
+    ) -> Result<bool, Error> {
+        local_file::replace(
+            &context.storage,
+            place,
+            self.bytes().unwrap_or_default(),
+            text,
+        )
     }
 
     /// Returns true if there is a file, even an empty one.
@@ -94,7 +177,7 @@ impl StoredFile {
         location: &BucketLocation,
         lock: &LockInfo,
         text: &str,
-    ) -> Result<bool, Error> {
+    ) -> Result<WriteOutcome, Error> {
         let bucket = context.storage.file_bucket(location)?;
         if let (Cloud::Azure, Some(version)) = (location.cloud, self.version.clone()) {
             return context.wait(bucket.replace_leased(
@@ -107,11 +190,33 @@ impl StoredFile {
 
         let bucket = probed_bucket(context, place, location)?;
         let bytes = text.as_bytes().to_vec();
-        let written = context.wait(match &self.version {
+        context.wait(match &self.version {
             Some(version) => bucket.replace(&place.path, bytes, version, Durability::Synced),
             None => bucket.create(&place.path, bytes, Durability::Synced),
-        })?;
-        Ok(written != WriteOutcome::Refused)
+        })
+    }
+}
+
+/// Returns the file in a bucket as this command has last read or written it.
+pub(super) fn last_seen_in_bucket(context: &Context, place: &Tfstate) -> Option<StoredVersion> {
+    let files = context.folder_facts.stored_files.lock().ok()?;
+    files.get(&place.to_string()).cloned()
+}
+
+fn remember(
+    context: &Context,
+    place: &Tfstate,
+    version: &Version,
+    size: usize,
+    file: TfstateVersion,
+) {
+    let stored = StoredVersion {
+        tag: version.to_string(),
+        size: size as u64,
+        file,
+    };
+    if let Ok(mut files) = context.folder_facts.stored_files.lock() {
+        files.insert(place.to_string(), stored);
     }
 }
 

@@ -56,6 +56,7 @@ enum Found {
 impl Folder<'_> {
     /// Returns the state that an operation uses in place of the `stored` one. With `declared`, an
     /// import takes its edges from the configuration, which has far fewer than the file.
+    /// `is_only_state` is true if the pointer beside the file has been checked.
     pub(crate) fn take_over_if_due(
         &self,
         stored: OpenedState,
@@ -63,6 +64,7 @@ impl Folder<'_> {
         settings: &Settings,
         access: StateAccess,
         declared: Option<&Declarations>,
+        is_only_state: bool,
     ) -> Result<OpenedState, Error> {
         if self.asks_to_publish() && access != StateAccess::Show {
             self.check_setting_to_publish(backend, &stored.state, access)?;
@@ -75,7 +77,7 @@ impl Folder<'_> {
         }
 
         // A file that looks new may just have been imported or published by another job.
-        let due = self.due_import(backend, settings, &stored.state, access);
+        let due = self.due_import(backend, settings, &stored.state, access, is_only_state);
         if !matches!(due, Ok(Found::Known(_))) && self.has_newer_sync(&stored.state)? {
             return self.open_root(settings, access, declared);
         }
@@ -246,10 +248,15 @@ impl Folder<'_> {
         settings: &Settings,
         state: &State,
         access: StateAccess,
+        is_only_state: bool,
     ) -> Result<Found, Error> {
         let sync = self.checked_sync(backend, state)?;
         if !sync.is_claimed() {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
+        }
+
+        if is_only_state {
+            return self.file_to_import(backend, state, &sync, access);
         }
 
         // Each of the two waits for the backend. A second state explains whatever the other finds.
@@ -355,7 +362,7 @@ impl Folder<'_> {
 
     /// Reads the metadata of a state once more.
     pub(crate) fn reopen(&self, state: &State) -> Result<State, Error> {
-        self.wait(State::open_read(Arc::clone(state.objects())))
+        self.wait(state.reopen())
     }
 
     /// Returns true if another job has imported or published a file since a state was opened.

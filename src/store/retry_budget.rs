@@ -37,12 +37,23 @@ pub enum Retry {
     GiveUp,
 }
 
-/// Shared by all backends of one operation. It has no effect until [`Patience::begin`].
+/// Shared by all backends of one operation. It has no effect until a command watches or
+/// begins it.
 #[derive(Clone, Default)]
-pub struct Patience(Arc<Mutex<Option<Wait>>>);
+pub struct RetryBudget(Arc<Mutex<Option<Wait>>>);
+
+/// Says how far a command has come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Planning,
+    Applying,
+    /// An apply has begun to call its providers.
+    HasResults,
+}
 
 struct Wait {
     waiter: Arc<dyn Waiter>,
+    stage: Stage,
     /// The first failure since a backend last answered.
     down_since: Option<Time>,
     /// The time of the last message, unless the end of that wait has been told.
@@ -57,11 +68,39 @@ impl Wait {
     }
 }
 
-impl Patience {
+impl RetryBudget {
+    /// Shows the waits of a plan, and lets an interrupt end them. The backends' own limits hold.
+    pub fn watch(&self, waiter: Arc<dyn Waiter>) {
+        self.start(waiter, Stage::Planning);
+    }
+
     /// Lets requests wait from now on.
     pub fn begin(&self, waiter: Arc<dyn Waiter>) {
+        self.start(waiter, Stage::Applying);
+    }
+
+    /// Notes that the apply is about to change objects.
+    pub fn expect_results(&self) {
+        if let Some(wait) = mutex::lock(&self.0)
+            .as_mut()
+            .filter(|it| it.stage == Stage::Applying)
+        {
+            wait.stage = Stage::HasResults;
+        }
+    }
+
+    /// Returns true if an apply may have results, for which even a full store is worth a wait.
+    pub fn has_results(&self) -> bool {
+        let guard = mutex::lock(&self.0);
+        guard
+            .as_ref()
+            .is_some_and(|it| it.stage == Stage::HasResults)
+    }
+
+    fn start(&self, waiter: Arc<dyn Waiter>, stage: Stage) {
         *mutex::lock(&self.0) = Some(Wait {
             waiter,
+            stage,
             down_since: None,
             told_at: None,
             has_given_up: false,
@@ -84,8 +123,15 @@ impl Patience {
         // One request may keep failing while others are answered.
         let since = sent_at.min(*wait.down_since.get_or_insert(sent_at));
         let waited = now.since(since);
+        let (retry, limit) = match wait.stage {
+            Stage::Planning => (Retry::AsUsual, String::new()),
+            Stage::Applying | Stage::HasResults => {
+                let left = brief_span(STALE_AFTER.saturating_sub(waited));
+                (Retry::Again, format!(", for at most {left} more"))
+            }
+        };
         if waited < SHORT_WAIT {
-            return Retry::Again;
+            return retry;
         }
         if waited >= STALE_AFTER || wait.is_in_a_hurry() {
             wait.has_given_up = true;
@@ -96,12 +142,9 @@ impl Patience {
             wait.told_at = Some(now);
             let waiter = Arc::clone(&wait.waiter);
             drop(guard);
-            waiter.tell(format!(
-                "Waiting for the state, for at most {} more: {problem}.",
-                brief_span(STALE_AFTER - waited)
-            ));
+            waiter.tell(format!("Waiting for the state{limit}: {problem}."));
         }
-        Retry::Again
+        retry
     }
 
     /// Notes that a request has been answered, perhaps only `after_failure`.
@@ -135,9 +178,9 @@ impl Patience {
     }
 }
 
-impl std::fmt::Debug for Patience {
+impl std::fmt::Debug for RetryBudget {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Patience")
+        f.write_str("RetryBudget")
     }
 }
 
