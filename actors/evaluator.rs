@@ -25,6 +25,7 @@ use pravo_plan::propagation::{DirtyReason, NodeOutcome};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::terraform::Command;
 use pravo_spec::{Position, SpecErrors};
+use pravo_store::Records;
 use state::{EvalState, NodeDecision, PlanInput, PublishedValue};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -217,6 +218,22 @@ impl Handler<FindReconfigured> for Evaluator {
         let state = self.state();
         addresses.retain(|address| !state.has_recorded_provider_config(address));
         MessageResult(addresses)
+    }
+}
+
+/// Asks which of these resources have other attributes in newer records than in the loaded ones.
+#[derive(Message)]
+#[rtype(result = "Vec<usize>")]
+pub(crate) struct FindRewritten(pub(crate) Vec<usize>, pub(crate) Records);
+
+impl Handler<FindRewritten> for Evaluator {
+    type Result = MessageResult<FindRewritten>;
+
+    fn handle(&mut self, question: FindRewritten, _: &mut Self::Context) -> Self::Result {
+        let FindRewritten(mut indexes, records) = question;
+        let state = self.state();
+        indexes.retain(|index| state.is_rewritten(*index, &records));
+        MessageResult(indexes)
     }
 }
 

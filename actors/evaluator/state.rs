@@ -417,6 +417,12 @@ impl EvalState {
         self.input.records.at(index).map(|stored| &stored.value)
     }
 
+    /// Returns true if newer records have other attributes for a node than the loaded ones.
+    pub(super) fn is_rewritten(&self, index: usize, newer: &pravo_store::Records) -> bool {
+        let record = newer.get(self.graph.graph.address(index));
+        record.map(|it| &it.attributes) != self.record(index).map(|it| &it.attributes)
+    }
+
     /// Returns the values of a node as its dependents see them, or `None` if it has none yet.
     fn value(&self, index: usize) -> Result<Option<Arc<Data>>, SpecErrors> {
         match &self.nodes[index].published {

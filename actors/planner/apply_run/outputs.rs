@@ -2,12 +2,14 @@
 //! overwrite each other's outputs.
 
 use super::ApplyRun;
-use crate::evaluator::EvaluateOutputs;
+use super::updates::has_other_apply;
+use crate::evaluator::{EvaluateOutputs, FindRewritten};
 use crate::planner::gather::recorded_outputs;
 use crate::run::RunError;
-use pravo_model::{Address, Output, OutputEdits, Outputs, json};
+use pravo_model::{Address, Diagnostic, Event, Mode, Output, OutputEdits, Outputs, json};
 use pravo_plan::OutputValue;
-use std::collections::HashSet;
+use pravo_spec::OutputDecl;
+use std::collections::{BTreeSet, HashSet};
 
 impl ApplyRun<'_> {
     /// Records the outputs that the plan changes. One whose inputs are not all applied keeps its
@@ -18,7 +20,60 @@ impl ApplyRun<'_> {
         } else {
             self.changed().await?
         };
-        Ok(self.context.locker.state().merge_outputs(&changes).await?)
+        let outputs = self.context.locker.state().merge_outputs(&changes).await?;
+
+        // Of two applies that change inputs of one output, at least the later one sees the other.
+        self.warn_if_outdated(&changes).await?;
+        Ok(outputs)
+    }
+
+    /// Warns of the written outputs that also read a resource which another apply has changed since
+    /// this one read it.
+    async fn warn_if_outdated(&self, written: &OutputEdits) -> Result<(), RunError> {
+        let (graph, state) = (&self.context.graph, self.context.locker.state());
+        let own = HashSet::<&Address>::from_iter(self.tasks.iter().map(|it| &it.address));
+        let other_inputs = |output: &OutputDecl| {
+            let inputs = output.dependencies.iter().filter(|it| !own.contains(it));
+            let indexes = inputs.filter_map(|it| graph.index(it));
+            Vec::from_iter(indexes.filter(|it| graph.nodes[*it].decl.mode == Mode::Managed))
+        };
+        let outputs = graph.outputs.iter();
+        let outputs = outputs.filter(|it| written.set.contains_key(it.address.as_str()));
+        let outputs = Vec::from_iter(outputs.map(|it| (it.address.as_str(), other_inputs(it))));
+
+        let inputs = BTreeSet::from_iter(outputs.iter().flat_map(|(_, inputs)| inputs).copied());
+        let Some(start) = self
+            .plan
+            .seen
+            .log_start
+            .as_ref()
+            .filter(|_| !inputs.is_empty())
+        else {
+            return Ok(());
+        };
+        if !has_other_apply(state, start, &self.txn).await {
+            return Ok(());
+        }
+
+        let question = FindRewritten(Vec::from_iter(inputs), state.records().await?);
+        let rewritten = self.context.evaluator.ask(question).await?;
+        for (name, mut inputs) in outputs {
+            inputs.retain(|it| rewritten.binary_search(it).is_ok());
+            if inputs.is_empty() {
+                continue;
+            }
+            let text = format!(
+                "the output {} may be out of date, because another apply has meanwhile changed \
+                 {}; the next apply of a checkout with both changes corrects it",
+                graph.spelling.syntax.output_name(name),
+                graph.list(inputs.iter().map(|it| graph.graph.address(*it))),
+            );
+            self.context.progress.emit(Event::Diagnosed {
+                addr: None,
+                diagnostic: Diagnostic::warning(text),
+            });
+        }
+        Ok(())
     }
 
     /// Returns the outputs that a destroy removes: all of them if everything is gone, and else

@@ -182,7 +182,7 @@ async fn update_target(
 }
 
 /// Returns false only if the log shows that no other apply has begun its work since `start`.
-async fn has_other_apply(state: &State, start: &str, own: &TransactionId) -> bool {
+pub(super) async fn has_other_apply(state: &State, start: &str, own: &TransactionId) -> bool {
     let Ok(mut ids) = state.transaction_ids_after(start).await else {
         return true;
     };

@@ -67,6 +67,34 @@ fn on_any_store_applies_of_other_nodes_all_succeed_and_keep_their_outputs() {
 }
 
 #[test]
+fn an_output_of_two_overlapping_applies_is_said_to_be_out_of_date() {
+    let text = |a: u8, b: u8| {
+        format!(
+            r#"a: T & {{note: "{a}"}}; b: T & {{note: "{b}"}}
+            both: #Output & {{value: a.note + b.note}}"#
+        )
+    };
+    let mut estate = fresh(&text(1, 1));
+    estate.apply();
+    edit(&estate, &text(2, 1));
+
+    estate.rules = json!([{"call": "apply", "name": "a", "until": estate.world.dir.join("go")}]);
+    let asked = estate.count_asked("apply");
+    let running = estate.start(APPLY);
+    wait_until(|| estate.count_asked("apply") > asked);
+    edit(&estate, &text(1, 2));
+    estate.apply();
+
+    estate.world.write("go", "");
+    let (code, reported) = ended(running);
+    assert_eq!(code, 0, "{reported}");
+    has(
+        &reported,
+        "the output both may be out of date, because another apply has meanwhile changed b;",
+    );
+}
+
+#[test]
 fn parts_of_a_sealed_file_run_at_once_and_keep_it_sealed() {
     let mut estate = seal(fresh("a: T; slow: T & {note: a.id}; b: T"));
     estate.ends(0, "plan -out p");
