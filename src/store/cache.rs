@@ -25,7 +25,13 @@ impl Key {
     /// # Errors
     /// Fails if it has no binary form.
     pub fn encrypt(&self, value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
-        let mut bytes = postcard::to_allocvec(value).map_err(io::Error::other)?;
+        self.encrypt_bytes(postcard::to_allocvec(value).map_err(io::Error::other)?)
+    }
+
+    /// This is not generic, so that the cipher is compiled here. In a crate that is optimised less,
+    /// it takes several times as long.
+    #[inline(never)]
+    fn encrypt_bytes(&self, mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
         let nonce = XNonce::generate();
         self.0
             .encrypt_in_place(&nonce, &[], &mut bytes)
@@ -36,10 +42,15 @@ impl Key {
 
     /// Decrypts a value in place. Returns `None` if the bytes are damaged or the key is wrong.
     pub fn decrypt<'a, T: serde::Deserialize<'a>>(&self, bytes: &'a mut Vec<u8>) -> Option<T> {
+        self.decrypt_bytes(bytes)?;
+        postcard::from_bytes(bytes).ok()
+    }
+
+    #[inline(never)]
+    fn decrypt_bytes(&self, bytes: &mut Vec<u8>) -> Option<()> {
         let nonce = XNonce::from(*bytes.last_chunk::<24>()?);
         bytes.truncate(bytes.len() - nonce.len());
-        self.0.decrypt_in_place(&nonce, &[], bytes).ok()?;
-        postcard::from_bytes(bytes).ok()
+        self.0.decrypt_in_place(&nonce, &[], bytes).ok()
     }
 }
 
