@@ -159,7 +159,8 @@ impl RunError {
     }
 
     /// Adds a line of advice to the last diagnostic.
-    pub(crate) fn with_advice(mut self, advice: &str) -> Self {
+    #[must_use]
+    pub fn with_advice(mut self, advice: &str) -> Self {
         if let Some(last) = self.diagnostics.last_mut() {
             last.add_help(advice);
         }

@@ -175,7 +175,7 @@ impl Ui {
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
         let text = match self.error_form {
-            ErrorForm::Log => for_log(diagnostic, self.error_paint),
+            ErrorForm::Log => for_log(diagnostic, self.error_paint, &source_to_quote),
             ErrorForm::Excerpt => for_terminal(diagnostic, self.error_paint, &source_to_quote),
             ErrorForm::OpenTofu => {
                 pravo_render::terraform_text::diagnostic::text(diagnostic, self.error_paint)

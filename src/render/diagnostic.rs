@@ -18,16 +18,44 @@ const MAX_LABELS: usize = 10;
 /// The width from which a line of source is cut.
 const MAX_WIDTH: usize = 160;
 
+/// The code of a syntax error, in both languages.
+const SYNTAX_CODE: &str = "syntax";
+
 /// Returns the text of the file that a position names, without a byte order mark.
 pub type ReadSource<'a> = dyn Fn(&str) -> Option<String> + 'a;
 
-/// Returns the summary and the detail. Scripts read this form, and it never quotes a file.
-pub fn for_log(diagnostic: &Diagnostic, paint: Paint) -> String {
+/// Returns the summary and the detail. Scripts read this form, and it quotes a file only for a
+/// syntax error, whose message says little without its line.
+pub fn for_log(diagnostic: &Diagnostic, paint: Paint, read: &ReadSource<'_>) -> String {
     let mut out = headline(diagnostic, paint);
     if !diagnostic.detail.is_empty() {
         out.extend([diagnostic.detail.trim_end_matches('\n'), "\n"]);
     }
+
+    let mistakes = diagnostic.mistakes().iter();
+    for mistake in mistakes.filter(|it| it.code() == Some(SYNTAX_CODE)) {
+        if let Some(line) = numbered_line(mistake, read) {
+            let position = format!("{}\n", mistake.labels()[0].start);
+            let place = out.find(&position).map(|start| start + position.len());
+            out.insert_str(place.unwrap_or(out.len()), &line);
+        }
+    }
     out
+}
+
+/// Returns the first line that a mistake points at, after its number. Of a long line only the part
+/// around the mistake stays.
+fn numbered_line(mistake: &Diagnostic, read: &ReadSource<'_>) -> Option<String> {
+    let (text, span) = quoted_lines(mistake, read)?;
+    let skipped = text[..span.start]
+        .chars()
+        .count()
+        .saturating_sub(MAX_WIDTH / 2);
+    let line = text.lines().next()?.chars().skip(skipped);
+    let line = String::from_iter(line.take(MAX_WIDTH));
+
+    let number = mistake.labels()[0].start.line;
+    (!line.trim().is_empty()).then(|| format!("    {number} | {}\n", line.trim()))
 }
 
 /// Returns one line for each mistake, in the form that editors know from compilers.

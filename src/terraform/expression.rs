@@ -6,6 +6,7 @@
 pub(crate) mod access;
 mod call;
 mod loops;
+mod mismatch;
 mod operators;
 pub(crate) mod references;
 pub(crate) mod shared;
@@ -260,8 +261,11 @@ impl<'a> Evaluator<'a> {
             (None, Some(scope)) => scope.resolve(root, keys)?,
             // The word may be a secret that lacks its quotes.
             (None, None) => {
-                return Err(Error::invalid("a reference is not allowed here")
-                    .with_help("put text in quotes"));
+                let help = match keys {
+                    [] => "put text in quotes",
+                    _ => "write the value itself; if that is text, put it in quotes",
+                };
+                return Err(Error::invalid("a reference is not allowed here").with_help(help));
             }
         };
         if self.trace().is_some() {

@@ -302,7 +302,12 @@ impl Expression {
     }
 
     fn constant(&self, kind: &Type) -> Result<Value> {
-        require(&constant(self)?, kind).map_err(|error| error.at(self.span()))
+        let value = constant(self).map_err(|error| match kind {
+            Type::Bool => error.with_help("write true or false"),
+            Type::Number => error.with_help("write the number itself"),
+            _ => error,
+        })?;
+        require(&value, kind).map_err(|error| error.at(self.span()))
     }
 }
 

@@ -56,7 +56,7 @@ pub(crate) fn noun(kind: &Type) -> &'static str {
 }
 
 /// Returns true if two types differ at most in the types inside them.
-fn has_same_shape(left: &Type, right: &Type) -> bool {
+pub(crate) fn has_same_shape(left: &Type, right: &Type) -> bool {
     match (left, right) {
         (Type::Tuple(left), Type::Tuple(right)) => left.len() == right.len(),
         (Type::Object(left, _), Type::Object(right, _)) => left.keys().eq(right.keys()),

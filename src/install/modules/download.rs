@@ -37,13 +37,15 @@ pub(super) fn fetch(
             }
             progress(0, None);
             let environment = &installer.options.environment;
-            commit = Some(git::check_out(
+            let checked_out = git::check_out(
                 url,
                 pin.commit.as_deref(),
                 directory,
                 environment,
                 &installer.options.plugins.command_hints,
-            )?);
+            )?;
+            warn_if_held_back(installer, pin, &checked_out);
+            commit = Some(checked_out.commit);
         }
         Package::Http(url) => {
             let http_client = http_client(installer)?;
@@ -150,6 +152,24 @@ pub(super) fn warn_without_tls(installer: &Installer<'_>, url: &Url) {
         installer.emit(Event::Warning(&format!(
             "{} has no TLS, so others can change what it sends, and it gets no credentials; use https",
             shown(url)
+        )));
+    }
+}
+
+/// Warns if the lock file keeps a module from following its branch, as OpenTofu would.
+fn warn_if_held_back(installer: &Installer<'_>, pin: &Pin, checked_out: &git::CheckedOut) {
+    if let Some(latest) = &checked_out.latest {
+        installer.emit(Event::Warning(&format!(
+            "{}: the branch has moved on to {latest:.7}, but {} holds this module at {:.7}; to \
+             follow it, run {}",
+            pin.source,
+            super::LOCK_FILE,
+            checked_out.commit,
+            installer
+                .options
+                .plugins
+                .command_hints
+                .quote("init -upgrade")
         )));
     }
 }

@@ -32,7 +32,14 @@ struct Git<'a> {
     key: Option<NamedTempFile>,
 }
 
-/// Puts the files of a commit into a new directory, and returns that commit. A branch stays at the
+/// The commit whose files a directory has got.
+pub(super) struct CheckedOut {
+    pub(super) commit: String,
+    /// The latest commit of the branch, if that is not the locked one.
+    pub(super) latest: Option<String>,
+}
+
+/// Puts the files of a commit into a new directory. A branch stays at the
 /// commit that is locked, and a tag has to be there still.
 pub(super) fn check_out(
     url: &Url,
@@ -40,7 +47,7 @@ pub(super) fn check_out(
     directory: &Path,
     environment: &[(OsString, OsString)],
     command_hints: &CommandHints,
-) -> Result<String, InstallError> {
+) -> Result<CheckedOut, InstallError> {
     let mut url = url.clone();
     let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());
     let written = take("ref");
@@ -61,7 +68,12 @@ pub(super) fn check_out(
     }
 
     let name = written.unwrap_or_else(|| "HEAD".to_owned());
-    let commit = match (git.commit_of(&format!("refs/tags/{name}")), locked) {
+    let tagged = git.commit_of(&format!("refs/tags/{name}"));
+    let of_branch = match tagged {
+        Some(_) => None,
+        None => git.commit_of(&format!("refs/remotes/origin/{name}")),
+    };
+    let commit = match (tagged, locked) {
         (Some(tagged), Some(locked)) if tagged != locked => {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
                 &format!("the tag {name} has moved away from the commit"),
@@ -75,8 +87,8 @@ pub(super) fn check_out(
                 command_hints,
             ))
         })?,
-        (None, None) => git
-            .commit_of(&format!("refs/remotes/origin/{name}"))
+        (None, None) => of_branch
+            .clone()
             .or_else(|| git.commit_of(&name))
             .ok_or_else(|| InstallError::NotFound(format!("the repository has no ref {name:?}")))?,
     };
@@ -86,7 +98,8 @@ pub(super) fn check_out(
         git.run(&["submodule", "--quiet", "update", "--init", "--recursive"])?;
     }
     fs::remove_dir_all(directory.join(".git"))?;
-    Ok(commit)
+    let latest = of_branch.filter(|it| *it != commit);
+    Ok(CheckedOut { commit, latest })
 }
 
 /// Writes the value of `sshkey` into a file that only its owner can read.

@@ -45,12 +45,36 @@ impl<'a> Constants<'a> {
             let error = expression
                 .span()
                 .invalid("this value has to be known before a plan");
-            return Err(error.with_help(format!(
-                "give the variables that it reads their values, also for {}",
-                self.host().command_hints().quote("init")
-            )));
+            let unset = self.unset_variables();
+            let names = match &unset[..] {
+                [] => "the variables that it reads".to_owned(),
+                names => names.join(", "),
+            };
+            let init = self.host().command_hints().quote("init");
+            return Err(error.with_help(format!("set {names}, also for {init}")));
         }
         Ok(value)
+    }
+
+    /// Returns the variables of the root that were read and have no value.
+    fn unset_variables(&self) -> Vec<String> {
+        if let Some(caller) = &self.caller {
+            return caller.unset_variables();
+        }
+
+        let values = self.values.borrow();
+        let is_unset = |index: usize| {
+            let value = values.get(&Item::Variable(index));
+            value.is_some_and(|it| it.as_ref().is_some_and(Value::is_unknown))
+        };
+        let variables = self
+            .configuration
+            .text(self.module)
+            .variables
+            .iter()
+            .enumerate();
+        let unset = variables.filter(|(index, _)| is_unset(*index));
+        unset.map(|(_, it)| format!("var.{}", it.name)).collect()
     }
 
     /// Evaluates a string that may be shown, or null.

@@ -315,10 +315,9 @@ fn each_keys(value: &Value) -> Result<Option<Keys>> {
         let error = value
             .instead_of("a map or a set of strings")
             .about("for_each");
-        return Err(if value.items().is_some() {
-            error.with_help("convert it with toset")
-        } else {
-            error
+        return Err(match value.items() {
+            Some(items) => error.with_help(advice_for_each(items)),
+            None => error,
         });
     }
 
@@ -331,11 +330,30 @@ fn each_keys(value: &Value) -> Result<Option<Keys>> {
     };
 
     let keys = items.iter().map(|item| {
-        item.as_str()
-            .map(key)
-            .ok_or_else(|| item.instead_of("a string").about("an element of for_each"))
+        item.as_str().map(key).ok_or_else(|| {
+            let error = item.instead_of("a string").about("an element of for_each");
+            error.with_help(advice_for_each(items))
+        })
     });
     keys.collect::<Result<_>>().map(Some)
+}
+
+/// Says how to make of these elements what `for_each` accepts.
+fn advice_for_each(items: &[Value]) -> &'static str {
+    if items.iter().any(Value::is_mapping) {
+        "give each element a key, as in { for it in LIST : it.name => it }"
+    } else if items.iter().any(Value::is_sequence) {
+        "give each element a key, as in { for index, it in tolist(LIST) : index => it }"
+    } else if items.iter().any(Value::is_null) {
+        "leave out the nulls, as in toset(compact(LIST))"
+    } else if items
+        .iter()
+        .all(|it| it.as_str().is_some() || it.is_unknown())
+    {
+        "convert it with toset"
+    } else {
+        "make strings of its elements, as in toset([for it in LIST : tostring(it)])"
+    }
 }
 
 fn check_count(count: usize) -> Result<()> {

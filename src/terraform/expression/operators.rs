@@ -204,10 +204,15 @@ fn result_type(then: &Value, otherwise: &Value) -> Result<Type> {
 
     let kinds = [then.kind(), otherwise.kind()];
     types::unify(&kinds).ok_or_else(|| {
-        let [then, otherwise] = kinds.each_ref().map(types::noun);
+        // The keys of a secret may be secrets too.
+        let difference = if then.all_marks().union(otherwise.all_marks()).is_empty() {
+            super::mismatch::describe(&kinds[0], &kinds[1])
+        } else {
+            kinds.each_ref().map(types::noun).join(" and ")
+        };
         Error::new(
             codes::WRONG_TYPE,
-            format!("the two results have no type in common: {then} and {otherwise}"),
+            format!("the two results have no type in common: {difference}"),
         )
     })
 }

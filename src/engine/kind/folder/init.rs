@@ -89,13 +89,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         with_new_modules(context, arguments, &installer)?
     };
 
-    let providers = providers::install_all(
-        context,
-        arguments,
-        &mut installer,
-        configuration.requirements(),
-        of_tests,
-    )?;
+    let providers =
+        providers::install_all(context, arguments, &mut installer, &configuration, of_tests)?;
     for (FoundProvider { located, .. }, _) in &providers {
         if let Some(theirs) = terraform_lock.get(&located.source)
             && theirs.version.to_string() != located.version

@@ -17,7 +17,7 @@ use pravo_install::{Installer, PluginOrigin};
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::{full_source, legacy_name};
 use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
-use pravo_terraform::Requirement;
+use pravo_terraform::{Configuration, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
@@ -28,9 +28,10 @@ pub(super) fn install_all(
     context: &Context,
     arguments: &InitOptions,
     installer: &mut Installer<'_>,
-    mut needed: Requirements,
+    configuration: &Configuration,
     mut of_tests: Requirements,
 ) -> Result<Vec<(FoundProvider, String)>, Error> {
+    let mut needed = configuration.requirements();
     let locked = BTreeSet::from_iter(
         read_lock(context)?
             .sources()
@@ -50,7 +51,7 @@ pub(super) fn install_all(
         dialect_for_download(context, arguments);
     }
 
-    let mut providers = install_each(context, installer, &needed)?;
+    let mut providers = install_each(context, installer, &needed, configuration)?;
 
     let mut try_to_install = |requirements: &Requirements, problem: &str| {
         for (source, requirement) in requirements {
@@ -97,6 +98,7 @@ fn install_each(
     context: &Context,
     installer: &mut Installer<'_>,
     requirements: &Requirements,
+    configuration: &Configuration,
 ) -> Result<Vec<(FoundProvider, String)>, Error> {
     let (sender, installed) = crossbeam_channel::unbounded::<(&str, _, _)>();
     let finish_all = || -> Result<Vec<_>, Error> {
@@ -105,9 +107,10 @@ fn install_each(
             .map(|(source, requirement, taken)| finish(context, source, requirement, taken))
             .collect()
     };
-    let install_packages = move || -> Result<(), Error> {
+    let install_packages = move || -> Result<(), (&str, Error)> {
         for (source, requirement) in requirements {
-            let taken = install(context, installer, source, requirement)?;
+            let taken = install(context, installer, source, requirement);
+            let taken = taken.map_err(|error| (source.as_str(), error))?;
             sender.send((source, requirement, taken)).ok();
         }
         Ok(())
@@ -116,7 +119,40 @@ fn install_each(
     // An error of a schema belongs to an earlier provider than one of an installation.
     let (providers, installation) = parallel::join(finish_all, install_packages);
     let providers = providers?;
-    installation.map(|()| providers)
+    installation.map_err(
+        |(source, error)| match advice_on_source(configuration, source) {
+            Some(advice) => error.into_run_error().with_advice(&advice).into(),
+            None => error,
+        },
+    )?;
+    Ok(providers)
+}
+
+/// Names the modules that need a provider, unless the root itself does. A module that writes no
+/// source asks for `hashicorp/NAME`, whatever its caller requires under that name.
+fn advice_on_source(configuration: &Configuration, source: &str) -> Option<String> {
+    let by_module = configuration.requirements_by_module();
+    let users = by_module.iter().filter(|(_, all)| all.contains_key(source));
+    let users = Vec::from_iter(users.map(|(calls, _)| *calls));
+    let (first, others) = users.split_first().filter(|(first, _)| !first.is_empty())?;
+
+    let module = format!("module.{}", first.join(".module."));
+    let needs = match others.len() {
+        0 => format!("{module} needs this provider"),
+        more => format!("{module} and {more} more need this provider"),
+    };
+
+    let name = |source: &str| source.rsplit('/').next().map(str::to_owned);
+    let mut sources = by_module.values().flat_map(BTreeMap::keys);
+    Some(
+        match sources.find(|it| *it != source && name(it) == name(source)) {
+            Some(meant) => format!(
+                "{needs}. If {meant} is meant, write that source in the required_providers of the \
+             module, which does not inherit them"
+            ),
+            None => needs,
+        },
+    )
 }
 
 /// Installs and locks the package of a provider.
