@@ -116,6 +116,7 @@ pub(super) async fn gather(
     warnings.extend(announce::left_behind(graph, &changes));
     warnings.extend(command_warnings);
     warnings.extend(announce::held(graph, &postponed.held));
+    warnings.extend(announce::later_destroys(graph, &postponed));
     warnings.extend(announce::awaiting_provider(
         graph,
         &postponed.awaiting_provider,

@@ -39,6 +39,8 @@ pub(super) struct PlanResults {
     pub(super) unrecorded: Option<(usize, String)>,
     /// The nodes and records whose existence is decided only after an apply.
     pub(super) held: BTreeSet<Address>,
+    /// The nodes whose replacement was already planned when they had to be held.
+    pub(super) held_replacements: BTreeSet<Address>,
     /// Those of them that their providers can't plan yet.
     pub(super) waiting: BTreeMap<Address, WaitingNode>,
     /// One sentence for each change that comes a round before something that it belongs to.
@@ -111,6 +113,7 @@ impl PlanResults {
             warnings: BTreeMap::new(),
             unrecorded: None,
             held: BTreeSet::new(),
+            held_replacements: BTreeSet::new(),
             waiting: BTreeMap::new(),
             split: BTreeSet::new(),
             used_by_held: BTreeSet::new(),
@@ -137,9 +140,16 @@ impl PlanResults {
     pub(super) fn hold_with_dependents(&mut self, graph: &ResourceGraph, indexes: &[usize]) {
         let is_below = graph.graph.reachable(indexes.iter().copied());
         let below = Vec::from_iter((0..is_below.len()).filter(|index| is_below[*index]));
+        let address = |index: &usize| graph.graph.address(*index).clone();
+        let is_replaced = |index: &&usize| {
+            let entry = self.entries.get(**index);
+            entry.is_some_and(|it| it.action == Action::Replace)
+        };
+        let replaced = Vec::from_iter(below.iter().filter(is_replaced).map(address));
+
         self.forget(graph, &below);
-        let addresses = below.iter().map(|index| graph.graph.address(*index));
-        self.held.extend(addresses.cloned());
+        self.held.extend(below.iter().map(address));
+        self.held_replacements.extend(replaced);
     }
 
     /// Moves the results to the indexes of the next round. `planned` has the old index of each node
@@ -156,6 +166,7 @@ impl PlanResults {
         }
         self.records = RecordIndex::new(graph, self.records.all());
         self.held.clear();
+        self.held_replacements.clear();
         self.dirty = Some((0..planned.len()).collect());
     }
 

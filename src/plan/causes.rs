@@ -10,7 +10,7 @@
 use crate::decide::differing;
 use crate::drift::is_alike;
 use crate::{Action, Change, PathStep, Reason};
-use pravo_model::{Address, Data};
+use pravo_model::{Address, AttributePath, Data};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 
@@ -49,6 +49,7 @@ pub struct Causes<'a> {
     causes: Vec<Option<(usize, &'a Link)>>,
     effects: Vec<Vec<usize>>,
     roots: Vec<usize>,
+    depths: Vec<usize>,
 }
 
 impl<'a> Causes<'a> {
@@ -60,6 +61,7 @@ impl<'a> Causes<'a> {
             causes: Vec::new(),
             effects: vec![Vec::new(); changes.len()],
             roots: Vec::from_iter(0..changes.len()),
+            depths: vec![0; changes.len()],
         };
 
         let chosen = (0..changes.len()).map(|index| {
@@ -87,6 +89,7 @@ impl<'a> Causes<'a> {
         while let Some(index) = open.pop() {
             for &effect in &self.effects[index] {
                 self.roots[effect] = self.roots[index];
+                self.depths[effect] = self.depths[index] + 1;
                 open.push(effect);
             }
         }
@@ -117,6 +120,11 @@ impl<'a> Causes<'a> {
     /// Returns the end of that chain, or the change itself if it has no cause.
     pub fn root(&self, index: usize) -> usize {
         self.roots[index]
+    }
+
+    /// Returns the length of that chain.
+    pub fn depth(&self, index: usize) -> usize {
+        self.depths[index]
     }
 
     /// Returns the changes that stand directly under a change.
@@ -172,11 +180,8 @@ impl Change {
             return Some(OwnCause::Gone);
         }
 
-        if self
-            .drifted_attributes()
-            .iter()
-            .any(|it| self.undoes_drift_in(it))
-        {
+        // The drifted attribute may have been edited too, and nothing tells which it was.
+        if !self.overwritten_drift().is_empty() && !self.may_be_edited() {
             return Some(OwnCause::Drift);
         }
         self.cause_in_provider()
@@ -184,16 +189,52 @@ impl Change {
 
     /// Returns true if a link can explain its action. Only what forces a replacement explains one.
     fn follows_from(&self, link: &Link) -> bool {
-        let is_unspecific = link.attributes.is_empty() && !self.extras.requires_replace.is_empty();
-        self.action != Action::Replace
-            || is_unspecific
-            || link.attributes.iter().any(|it| self.is_forced_by(it))
+        if self.action != Action::Replace {
+            return true;
+        }
+
+        self.extras.requires_replace.iter().any(|path| {
+            let Some(PathStep::Attribute(attribute)) = path.0.first() else {
+                return false;
+            };
+            // A link names only whole attributes. One without any carries an unknown value.
+            let is_named = link.attributes.contains(attribute);
+            let is_certain = is_named && (path.0.len() == 1 || !self.extras.is_also_edited);
+            is_certain || (is_named || link.attributes.is_empty()) && self.is_unknown_at(path)
+        })
+    }
+
+    /// Returns true if the planned value at a path is not wholly known.
+    fn is_unknown_at(&self, path: &AttributePath) -> bool {
+        let mut value = self.after.as_deref().unwrap_or(&Data::Null);
+        for step in &path.0 {
+            let inner = match step {
+                PathStep::Attribute(name) | PathStep::Key(name) => value.get(name),
+                PathStep::Index(index) => value.elements().get(*index),
+            };
+            match inner {
+                Some(inner) => value = inner,
+                None => return *value.untyped() == Data::Unknown,
+            }
+        }
+        !value.is_wholly_known()
     }
 
     fn is_forced_by(&self, attribute: &str) -> bool {
         self.extras.requires_replace.iter().any(
             |path| matches!(path.0.first(), Some(PathStep::Attribute(name)) if name == attribute),
         )
+    }
+
+    /// Returns the attributes that have changed outside pravo, and to which it gives other values.
+    pub fn overwritten_drift(&self) -> Vec<&str> {
+        let drifted = self.drifted_attributes().iter().map(String::as_str);
+        drifted.filter(|it| self.undoes_drift_in(it)).collect()
+    }
+
+    /// Returns true if its configuration may differ from the applied one by more than its links.
+    fn may_be_edited(&self) -> bool {
+        self.may_have_other_config() && (self.extras.links.is_empty() || self.extras.is_also_edited)
     }
 
     /// Returns true if it acts in order to give a drifted attribute another value. An attribute

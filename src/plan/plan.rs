@@ -179,6 +179,9 @@ pub struct DeferredWork {
     /// Those of them that their providers can't plan yet, each with the changes that it waits for.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub waiting: BTreeMap<Address, Vec<Address>>,
+    /// Those of them whose objects a later round is known to destroy, each with its type.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub later_destroys: BTreeMap<Address, String>,
     /// One sentence for each change that belongs together with held work, but has to come first.
     /// Only the rounds of one command can do both, so such a plan is never saved.
     #[serde(skip)]

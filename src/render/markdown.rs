@@ -8,8 +8,8 @@ mod estate;
 pub use estate::{Estate, RootPlan};
 
 use crate::plan::{self, Style};
-use crate::summary::Summary;
-use crate::summary::outline::{Line, Part};
+use crate::summary::outline::{Line, Part, Section};
+use crate::summary::{Summary, later_destroys};
 use crate::text::counted;
 use pravo_draw::{Graph, Node};
 use pravo_model::text::{one_line, printable};
@@ -23,6 +23,9 @@ pub const MIN_BYTES: usize = 1000;
 
 /// The bytes that are reserved for that note.
 const NOTE_BYTES: usize = 500;
+
+/// The bytes that are reserved for the caution that a summary is incomplete.
+const CAUTION_BYTES: usize = 100;
 
 /// The maximum number of characters of a code span.
 const LONGEST_SPAN: usize = 500;
@@ -194,40 +197,66 @@ pub fn markdown(plan: &Plan, report: &PlanFacts, style: Style, max_bytes: usize)
     page.finish("`pravo view` shows the whole plan", unnamed_destroys)
 }
 
-/// Adds the summary in at most half of the bytes that are not `reserved`. If the destroys do not
-/// fit there with their causes, they are only named. Returns the number that is not even named.
+/// Adds the summary in the bytes that are not `reserved`. If the destroys do not fit there with
+/// their details, they are only named. Returns the number that is not even named.
 fn push_summary(page: &mut Page, plan: &Plan, destroys: &[&Change], reserved: usize) -> usize {
-    let room = |page: &Page| page.budget().saturating_sub(reserved) / 2;
+    let room = |page: &Page| page.budget().saturating_sub(reserved + CAUTION_BYTES);
     let summary = Summary::of(plan);
-    let explained = summary.destroys(true).map(|section| {
-        let lines = String::from_iter(section.lines.iter().map(list_item));
-        format!("#### {}\n\n{lines}\n", section.heading)
-    });
 
-    let mut unnamed = 0;
-    match explained {
-        Some(text) if text.len() < room(page) => page.text += &text,
-        _ => {
+    let (mut unnamed, mut missing) = (0, 0);
+    if let Some(section) = summary.destroys(true) {
+        let lines = String::from_iter(section.lines.iter().map(list_item));
+        let text = format!("#### {}\n\n{lines}\n", section.heading);
+        if text.len() <= room(page) {
+            page.text += &text;
+        } else {
             let listed = destroys
                 .iter()
                 .map(|it| Destroy::new(plan.address_of(it), plan, it));
             unnamed = push_destroys(page, &Vec::from_iter(listed));
+            missing = section.lines.iter().filter(|it| it.depth > 0).count();
         }
     }
 
     page.within(room(page), |page| {
-        for section in summary.other_sections() {
-            // A line must not come to stand under another one than its own.
-            let groups = section.lines.chunk_by(|_, next| next.depth > 0);
-            let items = groups.map(|lines| lines.iter().map(list_item).collect());
-            page.section(
-                &format!("#### {}\n\n", section.heading),
-                "summary item",
-                items,
-            );
+        for section in later_destroys(plan)
+            .into_iter()
+            .chain(summary.other_sections())
+        {
+            missing += push_section(page, &section);
         }
     });
+    if missing > 0 {
+        let count = counted(missing, "line");
+        page.text += &caution(&format!("This summary is incomplete: {count} did not fit."));
+    }
     unnamed
+}
+
+/// Adds as much of a section as fits, and returns the number of its other lines. Each item is cut
+/// at its end, so that no line comes to stand under another one than its own.
+fn push_section(page: &mut Page, section: &Section) -> usize {
+    let heading = format!("#### {}\n\n", section.heading);
+    let mut room = page.budget().saturating_sub(heading.len() + 1);
+
+    let mut shown = Vec::new();
+    for item in section.lines.chunk_by(|_, next| next.depth > 0) {
+        for text in item.iter().map(list_item) {
+            let Some(rest) = room.checked_sub(text.len()) else {
+                break;
+            };
+            room = rest;
+            shown.push(text);
+        }
+    }
+
+    let missing = section.lines.len() - shown.len();
+    page.push_some(&heading, shown.into_iter(), "\n");
+    missing
+}
+
+fn caution(text: &str) -> String {
+    format!("> [!CAUTION]\n> **{text}**\n\n")
 }
 
 fn list_item(line: &Line) -> String {
@@ -314,9 +343,7 @@ fn push_destroys(page: &mut Page, destroys: &[Destroy]) -> usize {
     let unnamed = page.push_some(&(heading + "```text\n"), names, "```\n\n");
     if unnamed > 0 {
         let count = counted(unnamed, "more destroyed resource");
-        let alert =
-            format!("> [!CAUTION]\n> **This list is incomplete: {count} did not fit.**\n\n");
-        page.text.push_str(&alert);
+        page.text += &caution(&format!("This list is incomplete: {count} did not fit."));
     }
     unnamed
 }
@@ -413,7 +440,8 @@ fn fenced(language: &str, text: &str) -> String {
 fn code(text: &str) -> String {
     let mut text = one_line(text);
     if let Some((end, _)) = text.char_indices().nth(LONGEST_SPAN) {
-        text.replace_range(end.., "…");
+        let missing = counted(text[end..].chars().count(), "more character");
+        text.replace_range(end.., &format!("… ({missing})"));
     }
     let ticks = backticks(&text, 1);
     let space = if ticks.len() > 1 || text.is_empty() {

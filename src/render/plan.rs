@@ -18,7 +18,7 @@ mod terraform;
 use super::diff::Pair;
 use super::paint::Paint;
 use super::signs::Signs;
-use super::summary::Summary;
+use super::summary::{Summary, later_destroys};
 use super::terraform_text::name_of;
 use super::text;
 use cue::Cue;
@@ -54,6 +54,7 @@ pub fn plan(saved: &SavedPlanData, style: Style) -> String {
         let destroys = Summary::of(plan).destroys(false);
         out.extend(destroys.map(|it| it.to_text(style.paint)));
     }
+    out.extend(later_destroys(plan).map(|it| it.to_text(style.paint)));
     out + &closing_lines(plan)
 }
 

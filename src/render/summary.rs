@@ -4,7 +4,8 @@
 //!
 //! Every change that the text of a plan shows is counted in exactly one line, which has its sign.
 //! A change that ends an object stands first, with its whole address. Any other effect stands under
-//! its cause.
+//! its cause. Wherever a change stands, each known value that it gives an existing resource is
+//! printed.
 //!
 //! Read next: `src/plan/causes.rs` has the causes, and `summary/groups.rs` the grouping.
 
@@ -12,21 +13,28 @@ mod blocks;
 mod edits;
 mod effects;
 mod groups;
+mod losses;
 pub(crate) mod outline;
+mod renames;
+mod values;
 mod words;
+
+pub(crate) use losses::later_destroys;
 
 use crate::paint::Paint;
 use crate::plan::{glyph, order_of};
 use crate::text::counted;
-use edits::Values;
+use edits::Edit;
 use groups::{Fact, Family, by_key};
 use outline::{Line, Phrase, Section};
 use pravo_model::Term;
 use pravo_plan::causes::Causes;
 use pravo_plan::{Action, Change, Plan, ReadKind};
-use words::{FEW, further_edits, noun};
+use std::collections::{HashMap, HashSet};
+use values::Values;
+use words::{FEW, noun};
 
-/// The number of edits of one group, after which the others are counted.
+/// The number of differences of a drifted object, after which the others are counted.
 const FEW_EDITS: usize = 4;
 
 /// A plan with its causes.
@@ -35,6 +43,8 @@ pub struct Summary<'a> {
     causes: Causes<'a>,
     /// The indexes of the changes, in the order of the plan's text.
     order: Vec<usize>,
+    /// The creates that stand under a destroy, by the index of that.
+    renames: HashMap<usize, usize>,
 }
 
 impl<'a> Summary<'a> {
@@ -44,6 +54,7 @@ impl<'a> Summary<'a> {
             plan,
             causes: Causes::of(&plan.changes),
             order: order_of(plan),
+            renames: renames::find(&plan.changes),
         }
     }
 
@@ -54,7 +65,11 @@ impl<'a> Summary<'a> {
 
     /// Returns the text for a terminal, without the closing lines.
     pub fn to_text(&self, paint: Paint) -> String {
-        let sections = self.destroys(true).into_iter().chain(self.other_sections());
+        let sections = self
+            .destroys(true)
+            .into_iter()
+            .chain(later_destroys(self.plan));
+        let sections = sections.chain(self.other_sections());
         sections.map(|it| it.to_text(paint)).collect()
     }
 
@@ -65,18 +80,13 @@ impl<'a> Summary<'a> {
         lines.map(|it| it.to_text(Paint::default())).collect()
     }
 
-    /// Returns the section of the changes that destroy an object, if there are any.
-    pub(crate) fn destroys(&self, has_effects: bool) -> Option<Section> {
-        let members = self.select(|_, change| change.destroys());
-        let heading = format!("Destroys {}", counted(members.len(), "resource"));
-        section(heading, true, self.listed(&members, has_effects))
-    }
-
-    /// Returns all sections that follow that one.
+    /// Returns the sections that follow those of the destroys.
     pub(crate) fn other_sections(&self) -> Vec<Section> {
+        let renamed = HashSet::<&usize>::from_iter(self.renames.values());
         let roots = |action| {
             self.select(|index, change| {
-                change.action == action && !stands_alone(change) && self.is_root(index)
+                let is_listed = stands_alone(change) || renamed.contains(&index);
+                change.action == action && !is_listed && self.is_root(index)
             })
         };
         let titled = |verb: &str, members: &[usize], lines| {
@@ -91,6 +101,9 @@ impl<'a> Summary<'a> {
         let abandoned = self.select(|_, change| stands_alone(change) && !change.destroys());
         let [updates, creates, reads, records] =
             [Action::Update, Action::Create, Action::Read, Action::NoOp].map(roots);
+        let updating = self.heading("Updates", &[Action::Update], &updates);
+        let creating = self.heading("Creates", &[Action::Create, Action::Replace], &creates);
+
         let sections = [
             titled(
                 "Stops managing the present objects of",
@@ -98,8 +111,8 @@ impl<'a> Summary<'a> {
                 self.listed(&abandoned, true),
             ),
             self.outside(),
-            titled("Updates", &updates, self.updated(&updates)),
-            titled("Creates", &creates, self.created(&creates)),
+            section(updating, false, self.updated(&updates)),
+            section(creating, false, self.created(&creates)),
             titled("Reads", &reads, self.read(&reads)),
             titled(
                 "Changes only the records of",
@@ -109,6 +122,24 @@ impl<'a> Summary<'a> {
             self.rest(),
         ];
         sections.into_iter().flatten().collect()
+    }
+
+    /// Returns a heading with the count that the `Plan:` line has for some actions. It says how
+    /// many of those do not stand below it, with these roots or as their effects.
+    fn heading(&self, verb: &str, actions: &[Action], roots: &[usize]) -> String {
+        let is_counted = |change: &Change| actions.contains(&change.action);
+        let all = self.select(|_, change| is_counted(change)).len();
+        let effects = self.effects_of(roots, true).into_iter();
+        let below = roots.len()
+            + effects
+                .filter(|it| is_counted(&self.plan.changes[*it]))
+                .count();
+
+        let heading = format!("{verb} {}", counted(all, "resource"));
+        match all - below {
+            0 => heading,
+            others => format!("{heading}, {others} of them under another heading"),
+        }
     }
 
     /// Returns the indexes of the shown changes that pass a test.
@@ -123,64 +154,6 @@ impl<'a> Summary<'a> {
 
     fn is_root(&self, index: usize) -> bool {
         self.causes.cause(index).is_none()
-    }
-
-    /// Gives each change a line with its address. Equal ones share their details.
-    fn listed(&self, members: &[usize], has_effects: bool) -> Vec<Line> {
-        let described = members.iter().map(|it| (*it, self.facts_of_loss(*it)));
-
-        let mut lines = Vec::new();
-        for group in groups::groups(described.collect()) {
-            for member in &group.members {
-                lines.push(Line::new(0, self.subject(&[*member])));
-            }
-
-            let first_detail = lines.len();
-            push_facts(&mut lines, &group.facts, 1);
-            let others = self.other_causes(&group.members, &self.roots(&group.members));
-            lines.extend(others.map(|it| Line::new(1, it)));
-            if has_effects {
-                self.push_effects(&mut lines, &group.members, 1);
-            }
-
-            if let Some(first) = lines
-                .get_mut(first_detail)
-                .filter(|_| group.members.len() > 1)
-            {
-                let count = Phrase::of(format!("these {}: ", group.members.len()));
-                first.phrase = count.then(std::mem::take(&mut first.phrase));
-            }
-        }
-        lines
-    }
-
-    fn facts_of_loss(&self, index: usize) -> Vec<Fact> {
-        let change = &self.plan.changes[index];
-        let mut facts = Vec::new();
-
-        let deposed = change.extras.deposed.len();
-        if deposed > 0 {
-            let objects = counted(deposed, "deposed object");
-            facts.push(Fact::Note(Phrase::of(format!("destroys {objects}"))));
-        }
-
-        // Nearly everything of a new object is unknown, so only known values are worth a word.
-        let mut edits = edits::of(change);
-        let mut others = change.edited_attributes();
-        edits.retain(|it| it.forces || change.action == Action::Update);
-        others.retain(|name| edits.iter().all(|it| it.attribute != *name));
-        facts.extend(edits.into_iter().map(Fact::Edit));
-
-        facts.extend(self.own_fact(change));
-        let mut chain = self.chain(index, stands_alone).into_iter();
-        facts.extend(chain.next().map(Fact::Note));
-        facts.extend(chain.map(Fact::Continued));
-
-        if !others.is_empty() || !self.is_root(index) {
-            facts.extend(further_edits(change, &others).map(Fact::Note));
-        }
-        facts.extend(self.record_notes(change).into_iter().map(Fact::Note));
-        facts
     }
 
     /// Says what happens to the record of a change, beside its object.
@@ -238,11 +211,7 @@ impl<'a> Summary<'a> {
             self.push_effects(lines, &group.members, 1);
         }
         for group in others {
-            let named = match group.members[..] {
-                [only] => Phrase::default().quoted(&self.address(only)),
-                _ => self.types(&group.members, Phrase::default()),
-            };
-            lines.push(Line::new(1, Phrase::of("of these, ").then(named)));
+            lines.push(Line::new(1, self.of_these(&group.members)));
             push_facts(lines, &group.facts, 2);
             self.push_effects(lines, &group.members, 2);
         }
@@ -265,6 +234,11 @@ impl<'a> Summary<'a> {
                 push_facts(&mut lines, &facts, 1);
                 self.push_effects(&mut lines, &place.members, 1);
             }
+        }
+
+        if !lines.is_empty() {
+            let note = "The values of new resources are not shown. They are in the plan without ";
+            lines.push(Line::new(0, Phrase::of(note).quoted("-summary").words(".")));
         }
         lines
     }
@@ -373,19 +347,27 @@ impl<'a> Summary<'a> {
     }
 }
 
-/// Returns the differences between the two objects of a change, one line for each value.
+/// Returns the differences between the two objects of a change, as lines.
 pub fn differences(change: &Change) -> Vec<String> {
     let mut edits = edits::of(change);
     if edits.iter().any(|it| it.values != Values::Alike) {
         edits.retain(|it| it.values != Values::Alike);
     }
 
-    let facts = Vec::from_iter(edits.into_iter().map(Fact::Edit));
-    let mut lines = Vec::new();
-    push_facts(&mut lines, &facts, 0);
+    let shown = if edits.len() > FEW_EDITS + 1 {
+        FEW_EDITS
+    } else {
+        edits.len()
+    };
+    let (shown, others) = edits.split_at(shown);
+    let mut lines = Vec::from_iter(shown.iter().flat_map(Edit::lines));
+    if !others.is_empty() {
+        let count = Phrase::of(format!("and {} more in ", others.len()));
+        lines.push(Line::new(0, count.some_of(&attributes_of(others), 2 * FEW)));
+    }
     lines
         .iter()
-        .map(|it| it.phrase.to_text(Paint::default()))
+        .map(|it| it.to_text(Paint::default()))
         .collect()
 }
 
@@ -402,25 +384,36 @@ fn section(heading: String, is_destructive: bool, lines: Vec<Line>) -> Option<Se
     })
 }
 
-/// Adds the first few edits, the attributes of the others, and all notes.
+/// Returns the attributes that some edits lie in.
+fn attributes_of(edits: &[Edit]) -> Vec<&str> {
+    let attributes = by_key(edits.iter().map(|it| (it.attribute.as_str(), ())));
+    attributes.into_iter().map(|(name, _)| name).collect()
+}
+
+/// Adds the edits, and then the notes. Several unknown values share a line.
 fn push_facts(lines: &mut Vec<Line>, facts: &[Fact], depth: usize) {
-    let edits = Vec::from_iter(facts.iter().filter_map(|fact| match fact {
+    let edits = facts.iter().filter_map(|fact| match fact {
         Fact::Edit(edit) => Some(edit),
         Fact::Note(_) | Fact::Continued(_) | Fact::Background(_) => None,
-    }));
-    let shown = if edits.len() > FEW_EDITS + 1 {
-        FEW_EDITS
-    } else {
-        edits.len()
-    };
-    let (shown, others) = edits.split_at(shown);
+    });
+    let (unknown, edits): (Vec<_>, Vec<_>) =
+        edits.partition(|it| it.values == Values::Unknown && !it.forces);
 
-    lines.extend(shown.iter().map(|it| Line::new(depth, it.phrase())));
-    if !others.is_empty() {
-        let attributes = by_key(others.iter().map(|it| (&it.attribute, ())));
-        let names = Vec::from_iter(attributes.into_iter().map(|(name, _)| name));
-        let count = Phrase::of(format!("and {} more in ", others.len()));
-        lines.push(Line::new(depth, count.some_of(&names, 2 * FEW)));
+    lines.extend(
+        edits
+            .into_iter()
+            .flat_map(Edit::lines)
+            .map(|it| it.deeper(depth)),
+    );
+    if !unknown.is_empty() {
+        let names = Vec::from_iter(unknown.iter().map(|it| &it.name));
+        let names = Phrase::default().some_of(&names, 2 * FEW);
+        lines.extend(
+            Values::Unknown
+                .lines(names.words(": "))
+                .into_iter()
+                .map(|it| it.deeper(depth)),
+        );
     }
 
     lines.extend(facts.iter().filter_map(|fact| match fact {
@@ -430,5 +423,7 @@ fn push_facts(lines: &mut Vec<Line>, facts: &[Fact], depth: usize) {
     }));
 }
 
+#[cfg(test)]
+mod properties;
 #[cfg(test)]
 mod tests;

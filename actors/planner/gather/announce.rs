@@ -5,6 +5,7 @@ use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use pravo_model::{Address, Lock, Term};
+use pravo_plan::DeferredWork;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, ReplaceOrder, reach};
 use std::collections::{HashMap, HashSet};
@@ -115,6 +116,17 @@ fn unrecorded(results: &PlanResults) -> Option<String> {
 pub(super) fn held(graph: &ResourceGraph, held: &[Address]) -> Option<String> {
     (!held.is_empty())
         .then(|| format!("left as they are until that is known: {}", graph.list(held)))
+}
+
+/// Names the held resources whose objects a later round destroys.
+pub(super) fn later_destroys(graph: &ResourceGraph, postponed: &DeferredWork) -> Option<String> {
+    let destroyed = Vec::from_iter(postponed.later_destroys.keys());
+    (!destroyed.is_empty()).then(|| {
+        format!(
+            "to be destroyed in the next round: {}",
+            graph.list(destroyed)
+        )
+    })
 }
 
 /// Names the resources that can't be planned, because their provider can't be configured yet.

@@ -6,12 +6,16 @@ use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::graph::{ResourceGraph, undecided};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
+use crate::planner::gate::DestroyGate;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
+use pravo_model::Record;
 use pravo_model::{Address, Mode};
 use pravo_plan::DeferredWork;
+use pravo_plan::decide::destroy::DestroyDecision;
 use pravo_spec::OpenContainer;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(super) async fn find(
     context: &RunContext,
@@ -43,6 +47,7 @@ pub(super) async fn find(
             .map(|(address, node)| (address.clone(), node.awaited.clone()))
             .collect(),
         undecided: graph.undecided.paths(),
+        later_destroys: later_destroys(graph, results, &held),
         held,
         split: results.split.iter().cloned().collect(),
         awaiting_provider: match options.goal {
@@ -55,6 +60,37 @@ pub(super) async fn find(
             left.any(Foreign::may_be_work)
         }),
     })
+}
+
+/// Returns the held resources whose objects a later round is known to destroy. One that an open
+/// container may still declare is not among them, nor one that is only forgotten.
+fn later_destroys(
+    graph: &Arc<ResourceGraph>,
+    results: &PlanResults,
+    held: &[Address],
+) -> BTreeMap<Address, String> {
+    let records = Vec::from_iter(held.iter().filter_map(|it| results.records.get(it)));
+    let is_removed =
+        |record: &Record| graph.index(&record.addr).is_none() && !graph.undecided.keeps(record);
+    let removed = records.iter().filter(|it| is_removed(it));
+    let removed = removed.map(|it| it.addr.clone()).collect();
+    let gate = DestroyGate::new(graph, results.records.clone(), false, removed);
+
+    let is_destroyed = |record: &Record| {
+        let decision = if is_removed(record) {
+            gate.removal(record)
+        } else if results.held_replacements.contains(&record.addr) {
+            gate.replacement(record)
+        } else {
+            return false;
+        };
+        !matches!(decision, DestroyDecision::Leave(_))
+    };
+    let managed = records.iter().filter(|it| it.mode == Mode::Managed);
+    let destroyed = managed.filter(|it| is_destroyed(it));
+    destroyed
+        .map(|it| (it.addr.clone(), it.origin.type_name.to_string()))
+        .collect()
 }
 
 /// Returns the undecided parts that may have work for the next plan.

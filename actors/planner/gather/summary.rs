@@ -7,7 +7,6 @@ use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::writes::WritePolicy;
-use pravo_plan::causes::OwnCause;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
 use pravo_plan::{Change, DeferredWork, Refresh, Summary};
@@ -136,7 +135,7 @@ fn drift_with_effects(changes: &[Change]) -> usize {
 
     let has_effect = |change: &&Change| {
         change.gone
-            || change.own_cause() == Some(OwnCause::Drift)
+            || !change.overwritten_drift().is_empty()
             || !change.is_change() && causes.contains(&change.address)
     };
     let drifted = changes.iter().filter(|it| it.drifted && it.refreshed);

@@ -121,13 +121,6 @@ impl PlanRun<'_> {
         removed.retain(|it| !renamed.contains(&it.addr));
 
         let removed = Vec::from_iter(removed.iter().map(|it| it.addr.clone()));
-        if let Some(first) = removed.first() {
-            let text = format!(
-                "no longer declared, and to be destroyed in the next round: {}",
-                graph.list(&removed)
-            );
-            self.results.warn(first, text);
-        }
         self.results.held.extend(removed);
     }
 }

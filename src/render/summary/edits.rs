@@ -1,70 +1,56 @@
-//! Lists the single values that a change edits, each on one line.
+//! Finds the single values that a change edits.
 //!
 //! An [`Edit`] holds only text that may be shown. So whatever compares two edits can't tell whether
 //! two secrets are equal.
 
-use super::outline::Phrase;
+use super::outline::{Line, Phrase};
+use super::values::{Inline, LONGEST_VALUE, Values, clipped};
 use crate::diff::{Differ, Glyph, Pair, Shape, Slot, is_map, join, plain};
 use crate::lines::{self, pairs};
 use crate::terraform_text::values::top;
 use crate::text;
 use pravo_model::{AttributePath, Data, PathStep};
-use pravo_plan::Change;
+use pravo_plan::{Action, Change};
 use std::collections::BTreeSet;
 
-/// The maximum number of characters of a value that changes into another.
-const LONGEST_VALUE: usize = 44;
-
-/// The number of equal characters that stay before the first difference of two long values.
-const CONTEXT: usize = 16;
+/// The fields that tell the elements of a list apart, in lower case.
+const NAMING_FIELDS: [&str; 3] = ["name", "key", "sid"];
 
 /// One value that changes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Edit {
     /// The attribute or block of the resource that it lies in.
     pub(super) attribute: String,
-    /// Its path, without the indexes that tell a reader nothing.
+    /// Its path, with whatever tells each element on it from the others.
     pub(super) name: String,
     pub(super) values: Values,
     /// True if it forces a replacement.
     pub(super) forces: bool,
 }
 
-/// The values of an edit, as whole text.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Values {
-    Changed(String, String),
-    Added(String),
-    Removed(String),
-    /// The two differ only as null and empty, in their types, or in the layout of JSON.
-    Alike,
-    Unknown,
-    Sensitive,
-    /// The members of a group have different ones.
-    Various,
-}
-
 /// Returns the edits of a change. Those between two values come first.
 pub(super) fn of(change: &Change) -> Vec<Edit> {
-    let (Some(before), Some(after)) = (change.before.as_deref(), change.after.as_deref()) else {
+    between(change, change)
+}
+
+/// Returns the edits that lead from the object of one change to the planned object of another.
+pub(super) fn between(old: &Change, new: &Change) -> Vec<Edit> {
+    let (Some(before), Some(after)) = (old.before.as_deref(), new.after.as_deref()) else {
         return Vec::new();
     };
     let pair = Pair {
         before: Some(before),
         after: Some(after),
     };
-    let extras = &change.extras;
-    let shape = Shape::Block(&change.schema);
+    let shape = Shape::Block(&new.schema);
 
     let mut differ = Differ::new(BTreeSet::new());
-    differ.hide(
-        extras.sensitive.iter().chain(&extras.sensitive_before),
-        pair,
-        shape,
-    );
+    let secrets = new.extras.sensitive.iter();
+    differ.hide(secrets.chain(&old.extras.sensitive_before), pair, shape);
     let mut walk = Walk {
         differ,
-        forcing: &extras.requires_replace,
+        forcing: &new.extras.requires_replace,
+        is_new_object: matches!(new.action, Action::Replace | Action::Create),
         edits: Vec::new(),
     };
     walk.fields(pair, top(shape), "");
@@ -75,52 +61,38 @@ pub(super) fn of(change: &Change) -> Vec<Edit> {
     let has_real_edit = BTreeSet::from_iter(real.map(|it| it.attribute.clone()));
     edits.retain(|it| it.values != Values::Alike || !has_real_edit.contains(&it.attribute));
 
-    edits.sort_by_key(|it| match it.values {
-        Values::Changed(..) | Values::Sensitive | Values::Various => 0,
-        Values::Added(_) | Values::Removed(_) => 1,
-        Values::Unknown | Values::Alike => 2,
+    edits.sort_by_key(|it| {
+        let rank = match it.values {
+            Values::Changed(..) | Values::Lines(..) | Values::Sensitive => 0,
+            Values::Added(_) | Values::Removed(_) => 1,
+            Values::Unknown | Values::Alike => 2,
+        };
+        (!it.forces, rank)
     });
     edits
 }
 
 impl Edit {
-    /// Returns true if the values are known and shown.
-    pub(super) fn is_plain(&self) -> bool {
-        matches!(
-            self.values,
-            Values::Changed(..) | Values::Added(_) | Values::Removed(_)
-        )
+    /// Returns true if it gives its attribute another value that is known, be it secret or not.
+    pub(super) fn is_known(&self) -> bool {
+        !matches!(self.values, Values::Unknown | Values::Alike)
     }
 
-    pub(super) fn phrase(&self) -> Phrase {
-        let mut phrase = Phrase::default().quoted(&self.name);
+    /// Returns its lines. The first has the depth zero.
+    pub(super) fn lines(&self) -> Vec<Line> {
+        let mut start = Phrase::default().quoted(&self.name);
         if self.forces {
-            phrase = phrase.words(" ").alarm("forces the replacement");
+            start = start.words(" ").alarm("forces the replacement");
         }
-
-        let phrase = phrase.words(": ");
-        match &self.values {
-            Values::Changed(old, new) => {
-                let [old, new] = clipped_pair(old, new);
-                phrase.quoted(&format!("{old} -> {new}"))
-            }
-            Values::Added(value) => phrase
-                .words("adds ")
-                .quoted(&clipped(value, 2 * LONGEST_VALUE)),
-            Values::Removed(value) => phrase
-                .words("removes ")
-                .quoted(&clipped(value, 2 * LONGEST_VALUE)),
-            Values::Alike => phrase.words("the same value in another form"),
-            Values::Unknown => phrase.words("known after apply"),
-            Values::Sensitive => phrase.words("a sensitive value"),
-            Values::Various => phrase.words("different values"),
-        }
+        self.values.lines(start.words(": "))
     }
 }
 
 struct Walk<'a> {
     differ: Differ,
     forcing: &'a [AttributePath],
+    /// True if the planned object is not the present one, so that nothing is carried over.
+    is_new_object: bool,
     edits: Vec<Edit>,
 }
 
@@ -135,7 +107,8 @@ impl Walk<'_> {
         if self.differ.masks(pair, slot) {
             return self.push(slot, name, Values::Sensitive);
         }
-        if let Some(Data::Dynamic(..)) = pair.before.or(pair.after) {
+        let mut sides = pair.before.into_iter().chain(pair.after);
+        if sides.any(|it| matches!(it, Data::Dynamic(..))) {
             slot.shape = Shape::Free;
         }
 
@@ -143,17 +116,37 @@ impl Walk<'_> {
         let [before, after] = [pair.before, pair.after].map(|it| it.map_or(&Data::Null, plain));
         match (before, after) {
             _ if before == after => {}
-            (Data::Map(_) | Data::Null, Data::Map(_) | Data::Null) => self.fields(pair, slot, name),
+            (Data::Map(_), Data::Map(_)) => self.fields(pair, slot, name),
+            (Data::Map(_) | Data::Null, Data::Map(_) | Data::Null) => {
+                self.fields(pair, slot, name);
+                // An empty map is like none, but an empty block or object is a setting.
+                if !is_map(slot.shape)
+                    && self.edits[count..]
+                        .iter()
+                        .all(|it| it.values == Values::Alike)
+                {
+                    self.whole(before, after, slot, name);
+                }
+            }
             (Data::List(_) | Data::Null, Data::List(_) | Data::Null) => {
                 self.elements(before.elements(), after.elements(), slot, name);
             }
             (Data::String(text), Data::Null) | (Data::Null, Data::String(text))
                 if text.is_empty() => {}
+            (zero, Data::Null) if self.is_filled_in(zero, slot) => {}
             _ => self.whole(before, after, slot, name),
         }
         if self.edits.len() == count {
             self.push(slot, name, Values::Alike);
         }
+    }
+
+    /// Returns true for a zero that a provider stores for an argument that is not set. The plan of
+    /// a new object has null there.
+    fn is_filled_in(&self, value: &Data, slot: Slot<'_, '_>) -> bool {
+        let is_zero = matches!(text::scalar(value).as_deref(), Some("0" | "false"));
+        let is_key = matches!(slot.path.0.last(), Some(PathStep::Key(_)));
+        self.is_new_object && is_zero && !is_key && !self.is_forcing(slot)
     }
 
     fn fields<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>, name: &str) {
@@ -166,13 +159,34 @@ impl Walk<'_> {
             };
             let dot = if name.is_empty() { "" } else { "." };
             let name = format!("{name}{dot}{}", text::label(field));
+
+            let count = self.edits.len();
             self.value(pair.field(field), inner, &name);
+            if has_keys
+                && self.edits[count..]
+                    .iter()
+                    .all(|it| it.values == Values::Alike)
+            {
+                self.empty_entry(pair.key(field), inner, &name);
+            }
+        }
+    }
+
+    /// Notes a key that comes or goes with an empty value.
+    fn empty_entry(&mut self, pair: Pair<'_>, slot: Slot<'_, '_>, name: &str) {
+        match (pair.before.map(plain), pair.after) {
+            (None, Some(added)) => self.push(slot, name, Values::Added(self.inline(added, slot))),
+            // Services fill their documents with such entries.
+            (Some(Data::Null | Data::List(_)), None) => {}
+            (Some(removed), None) => {
+                self.push(slot, name, Values::Removed(self.inline(removed, slot)))
+            }
+            _ => {}
         }
     }
 
     fn elements<'a>(&mut self, old: &'a [Data], new: &'a [Data], slot: Slot<'_, 'a>, name: &str) {
-        let is_set = slot.shape.is_set();
-        let mut changed = if is_set {
+        let mut changed = if slot.shape.is_set() {
             pairs::of_set(old, new)
         } else {
             pairs::of_list(old, new)
@@ -180,21 +194,16 @@ impl Walk<'_> {
         changed.retain(|(_, pair)| pair.glyph() != Glyph::None);
 
         // If one element goes and one comes, that is most likely an edit of it.
-        if let [
-            (
-                _,
-                Pair {
-                    before: Some(before),
-                    after: None,
-                },
-            ),
-            (index, added @ Pair { before: None, .. }),
-        ] = changed[..]
+        if let [(_, removed), (index, added)] = changed[..]
+            && removed.after.is_none()
+            && added.before.is_none()
+            && removed.before != added.after
         {
-            let before = Some(before);
+            let before = removed.before;
             changed = vec![(index, Pair { before, ..added })];
         }
 
+        let (mut added, mut removed) = (Vec::new(), Vec::new());
         for (index, pair) in changed {
             let inner = Slot {
                 shape: slot.shape.element(index),
@@ -202,122 +211,187 @@ impl Walk<'_> {
                 ..slot
             };
             match (pair.before, pair.after) {
-                (None, Some(added)) => {
-                    self.push(inner, name, Values::Added(self.inline(added, inner)))
+                (None, Some(element)) => added.push(self.inline(element, inner)),
+                (Some(element), None) => removed.push(self.inline(element, inner)),
+                _ => {
+                    let index = (new.len() > 1 && !slot.shape.is_set()).then_some(index);
+                    let selector = self.selector(pair, slot.shape, inner, index);
+                    self.value(pair, inner, &format!("{name}{selector}"));
                 }
-                (Some(removed), None) => {
-                    self.push(inner, name, Values::Removed(self.inline(removed, inner)))
-                }
-                _ if is_set || new.len() == 1 => self.value(pair, inner, name),
-                _ => self.value(pair, inner, &format!("{name}[{index}]")),
             }
+        }
+
+        if !removed.is_empty() {
+            self.push(slot, name, Values::Removed(Inline::joined(removed)));
+        }
+        if !added.is_empty() {
+            self.push(slot, name, Values::Added(Inline::joined(added)));
         }
     }
 
-    /// Compares two values that have no parts in common, unless both are JSON.
+    /// Returns what tells an edited element from others: its name, else its index. Where a list has
+    /// no order, or no schema says what an element is, its unchanged scalars do that.
+    fn selector(
+        &self,
+        pair: Pair<'_>,
+        list: Shape<'_>,
+        slot: Slot<'_, '_>,
+        index: Option<usize>,
+    ) -> String {
+        if matches!(list, Shape::Blocks(nested) if nested.max_items == 1) {
+            return String::new();
+        }
+
+        let kept = self.unchanged_scalars(pair, slot);
+        let is_name = |field: &str| NAMING_FIELDS.contains(&field.to_lowercase().as_str());
+        let name = kept.iter().position(|(field, _)| is_name(field));
+        let fields = match (name, index) {
+            (Some(name), _) => &kept[name..=name],
+            (None, Some(index)) => return format!("[{index}]"),
+            (None, None) if list.is_set() || matches!(list, Shape::Free) => &kept[..],
+            (None, None) => &[],
+        };
+        if fields.is_empty() {
+            return String::new();
+        }
+
+        let field = |(field, value): &(&str, String)| {
+            format!(
+                "{}: {}",
+                text::label(field),
+                clipped(value, LONGEST_VALUE).0
+            )
+        };
+        format!("[{}]", Vec::from_iter(fields.iter().map(field)).join(", "))
+    }
+
+    /// Returns the fields of an object that keep a scalar which is neither empty nor secret.
+    fn unchanged_scalars<'a>(&self, pair: Pair<'a>, slot: Slot<'_, '_>) -> Vec<(&'a str, String)> {
+        if self.differ.masks(pair, slot) {
+            return Vec::new();
+        }
+
+        let scalar = |field: &'a str| {
+            let pair = pair.field(field);
+            let inner = Slot {
+                shape: slot.shape.field(field),
+                path: &join(slot.path, field, is_map(slot.shape)),
+                ..slot
+            };
+            let is_shown = pair.glyph() == Glyph::None && !self.differ.masks(pair, inner);
+            let value = pair.after.map(plain).filter(|_| is_shown)?;
+            let is_telling =
+                matches!(value, Data::Number(_)) || value.as_str().is_some_and(|it| !it.is_empty());
+            Some((field, text::scalar(value).filter(|_| is_telling)?))
+        };
+        pair.names().into_iter().filter_map(scalar).collect()
+    }
+
+    /// Compares two values that have no parts in common, unless they are JSON or lines of text.
     fn whole(&mut self, before: &Data, after: &Data, slot: Slot<'_, '_>, name: &str) {
         let decoded = [before, after].map(|it| it.as_str().and_then(lines::json_value));
+        let free = Slot {
+            shape: Shape::Free,
+            ..slot
+        };
         if let [Some(before), Some(after)] = &decoded {
             let pair = Pair {
                 before: Some(before),
                 after: Some(after),
             };
-            let shape = Shape::Free;
-            return self.value(pair, Slot { shape, ..slot }, name);
+            return self.value(pair, free, name);
         }
 
-        let values = Values::Changed(self.inline(before, slot), self.inline(after, slot));
-        self.push(slot, name, values);
+        let [old, new] = [before, after].map(|it| self.inline(it, slot));
+        let texts = [old.to_string(), new.to_string()];
+        let is_short = texts.iter().all(|it| it.chars().count() <= LONGEST_VALUE);
+        let new_parts = match &decoded[1] {
+            Some(document) => Some(self.inline(document, free)),
+            None => text::scalar(after).is_none().then_some(new),
+        };
+        let has_lines = after.as_str().is_some_and(|it| it.contains('\n'));
+
+        match new_parts {
+            Some(new) if !is_short => {
+                if !old.is_empty() {
+                    self.push(slot, name, Values::Removed(old));
+                }
+                self.push(slot, name, Values::Added(new));
+            }
+            None if !is_short && has_lines && (before.is_null() || before.as_str().is_some()) => {
+                let [old, new] = [before, after].map(|it| it.as_str().unwrap_or_default());
+                self.push(slot, name, Values::Lines(old.to_owned(), new.to_owned()));
+            }
+            _ => {
+                let [old, new] = texts;
+                self.push(slot, name, Values::Changed(old, new));
+            }
+        }
     }
 
-    /// Returns a value on one line, without its null and empty attributes.
-    fn inline(&self, value: &Data, slot: Slot<'_, '_>) -> String {
+    /// Returns the text of a value, without its null and empty attributes.
+    fn inline(&self, value: &Data, mut slot: Slot<'_, '_>) -> Inline {
         let pair = Pair {
             before: None,
             after: Some(value),
         };
         if self.differ.masks(pair, slot) {
-            return "(sensitive)".to_owned();
+            return Inline::scalar("(sensitive)".to_owned());
+        }
+        if let Data::Dynamic(..) = value {
+            slot.shape = Shape::Free;
         }
 
         match plain(value) {
             Data::List(items) => {
-                let texts = items.iter().enumerate().map(|(index, item)| {
-                    let shape = slot.shape.element(index);
-                    let path = &slot.path.then(PathStep::Index(index));
-                    self.inline(
-                        item,
-                        Slot {
-                            shape,
-                            path,
-                            ..slot
-                        },
-                    )
-                });
-                format!("[{}]", Vec::from_iter(texts).join(", "))
+                let element = |(index, item)| {
+                    let inner = Slot {
+                        shape: slot.shape.element(index),
+                        path: &slot.path.then(PathStep::Index(index)),
+                        ..slot
+                    };
+                    self.inline(item, inner)
+                };
+                Inline::enclosed(['[', ']'], items.iter().enumerate().map(element).collect())
             }
             Data::Map(entries) => {
                 let has_keys = is_map(slot.shape);
-                let texts = entries.iter().filter_map(|(field, item)| {
-                    let shape = slot.shape.field(field);
-                    let path = &join(slot.path, field, has_keys);
-                    let text = self.inline(
-                        item,
-                        Slot {
-                            shape,
-                            path,
-                            ..slot
-                        },
-                    );
-
-                    let is_empty = ["null", "\"\"", "[]", "{}"].contains(&text.as_str());
-                    (has_keys || !is_empty).then(|| format!("{}: {text}", text::label(field)))
-                });
-                format!("{{{}}}", Vec::from_iter(texts).join(", "))
+                let entry = |(field, item)| {
+                    let inner = Slot {
+                        shape: slot.shape.field(field),
+                        path: &join(slot.path, field, has_keys),
+                        ..slot
+                    };
+                    let text = self.inline(item, inner);
+                    (has_keys || !text.is_empty()).then(|| text.named(field))
+                };
+                Inline::enclosed(['{', '}'], entries.iter().filter_map(entry).collect())
             }
-            other => text::scalar(other).unwrap_or_default(),
+            other => Inline::scalar(text::scalar(other).unwrap_or_default()),
         }
     }
 
     fn push(&mut self, slot: Slot<'_, '_>, name: &str, values: Values) {
-        // A provider's path ends at a set, and may also go on below an unknown value.
-        let overlaps =
-            |other: &AttributePath| names(other).zip(names(slot.path)).all(|(a, b)| a == b);
         self.edits.push(Edit {
             attribute: names(slot.path).next().unwrap_or_default().to_owned(),
             name: name.to_owned(),
             values,
-            forces: self.forcing.iter().any(overlaps),
+            forces: self.is_forcing(slot),
         });
+    }
+
+    fn is_forcing(&self, slot: Slot<'_, '_>) -> bool {
+        // A provider's path ends at a set, and may also go on below an unknown value.
+        let overlaps =
+            |other: &AttributePath| names(other).zip(names(slot.path)).all(|(a, b)| a == b);
+        self.forcing.iter().any(overlaps)
     }
 }
 
-fn names(path: &AttributePath) -> impl Iterator<Item = &str> {
+/// Returns the names and keys on a path.
+pub(super) fn names(path: &AttributePath) -> impl Iterator<Item = &str> {
     path.0.iter().filter_map(|step| match step {
         PathStep::Attribute(name) | PathStep::Key(name) => Some(name.as_str()),
         PathStep::Index(_) => None,
     })
-}
-
-/// Shortens two values, so that their first difference stays.
-fn clipped_pair(old: &str, new: &str) -> [String; 2] {
-    let is_long = [old, new]
-        .iter()
-        .any(|it| it.chars().nth(LONGEST_VALUE).is_some());
-    let equal = old.chars().zip(new.chars()).take_while(|(a, b)| a == b);
-    let skipped = equal.count().saturating_sub(CONTEXT);
-
-    [old, new].map(|text| match text.char_indices().nth(skipped) {
-        Some((start, _)) if is_long && start > 0 => {
-            format!("…{}", clipped(&text[start..], LONGEST_VALUE))
-        }
-        _ => clipped(text, LONGEST_VALUE),
-    })
-}
-
-fn clipped(text: &str, most: usize) -> String {
-    match text.char_indices().nth(most) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }

@@ -1,9 +1,12 @@
 //! Lists the changes that some other changes cause, each below its cause.
+//!
+//! A cause only decides where a change stands. Its known values are printed like any others.
 
 use super::Summary;
-use super::groups::{Fact, by_key};
+use super::groups::{self, Fact, Family, by_key};
 use super::outline::{Line, Phrase};
-use super::words::{FEW, further_edits, is_answered};
+use super::words::{FEW, is_answered};
+use super::{edits, push_facts};
 use pravo_model::Mode;
 use pravo_plan::causes::Through;
 use pravo_plan::{Action, Change};
@@ -30,7 +33,7 @@ impl<'a> Summary<'a> {
     pub(super) fn push_effects(&self, lines: &mut Vec<Line>, causes: &[usize], depth: usize) {
         let roots = self.roots(causes);
         let effects = self.lines_of_level(causes, &roots, 1).into_iter();
-        lines.extend(effects.map(|it| Line::new(depth + it.depth, it.phrase)));
+        lines.extend(effects.map(|it| it.deeper(depth)));
     }
 
     /// Returns the lines of one level and of those below it. The first level has the depth zero.
@@ -50,6 +53,7 @@ impl<'a> Summary<'a> {
             let phrase = Phrase::of("affects ").then(self.subject(&members));
             lines.push(Line::new(level - 1, phrase.then(self.manner(&kind))));
 
+            self.push_known_edits(&mut lines, &members, level);
             let further = self.further_causes(&members, roots).into_iter();
             lines.extend(further.map(|it| Line::new(level, it)));
             if level < LEVELS {
@@ -59,9 +63,26 @@ impl<'a> Summary<'a> {
         lines
     }
 
+    /// Adds the known values that these effects get.
+    fn push_known_edits(&self, lines: &mut Vec<Line>, members: &[usize], depth: usize) {
+        let describe = |index: &usize| {
+            let change = &self.plan.changes[*index];
+            let edits = edits::of(change).into_iter();
+            let edits = edits.filter(|it| change.mode == Mode::Managed && it.is_known());
+            (*index, Vec::from_iter(edits.map(Fact::Edit)))
+        };
+
+        let Family { shared, groups } = groups::family(members.iter().map(describe).collect());
+        push_facts(lines, &shared, depth);
+        for group in groups.iter().filter(|it| !it.facts.is_empty()) {
+            lines.push(Line::new(depth, self.of_these(&group.members)));
+            push_facts(lines, &group.facts, depth + 1);
+        }
+    }
+
     /// Returns the effects that are not listed by themselves. Those that are not shown at all only
     /// pass on theirs, and with `are_all_wanted` every one does.
-    fn effects_of(&self, causes: &[usize], are_all_wanted: bool) -> Vec<usize> {
+    pub(super) fn effects_of(&self, causes: &[usize], are_all_wanted: bool) -> Vec<usize> {
         let mut found = Vec::new();
         let mut open = Vec::from_iter(causes.iter().copied().rev());
         while let Some(cause) = open.pop() {
@@ -127,9 +148,13 @@ impl<'a> Summary<'a> {
 
     fn further_notes(&self, change: &Change) -> Vec<Phrase> {
         let mut notes = self.record_notes(change);
-        notes.extend(further_edits(change, &change.edited_attributes()));
-        if let Some(Fact::Note(cause)) = self.own_fact(change) {
-            notes.push(Phrase::of("also ").then(cause));
+        if change.extras.is_also_edited {
+            notes.push(Phrase::of("also edited itself"));
+        }
+        match (change.own_cause(), self.own_fact(change)) {
+            (Some(_), Some(Fact::Note(cause))) => notes.push(Phrase::of("also ").then(cause)),
+            (None, Some(Fact::Note(drift))) => notes.push(drift),
+            _ => {}
         }
         notes
     }

@@ -2,13 +2,13 @@
 //!
 //! Everything here takes time in proportion to the number of facts.
 
-use super::edits::{Edit, Values};
+use super::edits::Edit;
 use super::outline::Phrase;
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
-/// From this many groups on that edit the same attributes, they become one without its values.
+/// From this many groups on whose notes name instances of the same blocks, they become one.
 const MANY_VARIANTS: usize = 4;
 
 /// One thing that a summary says about a change.
@@ -68,8 +68,8 @@ pub(super) fn by_key<K: Hash + Eq + Clone, V>(
 pub(super) fn groups(changes: Vec<Described>) -> Vec<Group> {
     let equal = by_key(changes.into_iter().map(|(index, facts)| (facts, index)));
     let alike = equal.into_iter().map(|(facts, members)| {
-        let without_values = Vec::from_iter(facts.iter().map(Fact::without_values));
-        (without_values, Group { members, facts })
+        let without_keys = Vec::from_iter(facts.iter().map(Fact::without_keys));
+        (without_keys, Group { members, facts })
     });
 
     let mut all = Vec::new();
@@ -84,7 +84,7 @@ pub(super) fn groups(changes: Vec<Described>) -> Vec<Group> {
     all
 }
 
-/// Joins groups that differ only in values. A value stays if all have it.
+/// Joins groups that differ only in the keys of their causes. A key stays if all have it.
 fn merged(variants: Vec<Group>) -> Group {
     let mut all = Group {
         members: Vec::new(),
@@ -93,7 +93,7 @@ fn merged(variants: Vec<Group>) -> Group {
     for variant in variants {
         for (kept, own) in all.facts.iter_mut().zip(&variant.facts) {
             if kept != own {
-                *kept = own.without_values();
+                *kept = own.without_keys();
             }
         }
         all.members.extend(variant.members);
@@ -135,7 +135,8 @@ pub(super) fn families(changes: Vec<Described>) -> Vec<Family> {
     all
 }
 
-fn family(mut members: Vec<Described>) -> Family {
+/// Parts the facts of some changes into those that all have, and the others.
+pub(super) fn family(mut members: Vec<Described>) -> Family {
     let mut shared = members[0].1.clone();
     for (_, facts) in &members {
         let own = HashSet::<&Fact>::from_iter(facts);
@@ -152,15 +153,11 @@ fn family(mut members: Vec<Described>) -> Family {
 
 impl Fact {
     fn is_plain_edit(&self) -> bool {
-        matches!(self, Self::Edit(edit) if edit.is_plain())
+        matches!(self, Self::Edit(edit) if edit.values.are_plain())
     }
 
-    fn without_values(&self) -> Self {
+    fn without_keys(&self) -> Self {
         match self {
-            Self::Edit(edit) if edit.is_plain() => Self::Edit(Edit {
-                values: Values::Various,
-                ..edit.clone()
-            }),
             Self::Note(phrase) => Self::Note(phrase.without_keys()),
             Self::Continued(phrase) => Self::Continued(phrase.without_keys()),
             other => other.clone(),

@@ -25,6 +25,16 @@ impl Line {
     pub(super) fn new(depth: usize, phrase: Phrase) -> Self {
         Self { depth, phrase }
     }
+
+    /// Returns the line below so many more.
+    pub(super) fn deeper(self, by: usize) -> Self {
+        Self::new(self.depth + by, self.phrase)
+    }
+
+    /// Returns the text for a terminal, indented by its depth.
+    pub(super) fn to_text(&self, paint: Paint) -> String {
+        " ".repeat(INDENT * self.depth) + &self.phrase.to_text(paint)
+    }
 }
 
 /// The text of a line.
@@ -138,8 +148,7 @@ impl Section {
         };
 
         for line in &self.lines {
-            let indent = " ".repeat(2 + INDENT * line.depth);
-            out += &format!("\n{indent}{}", line.phrase.to_text(paint));
+            out += &format!("\n  {}", line.to_text(paint));
         }
         out + "\n\n"
     }

@@ -27,7 +27,7 @@ fn text_of(changes: impl Iterator<Item = Change>) -> String {
 fn an_edit_beside_a_widespread_one_stands_out() {
     let changes = (0..10_000).map(|number| {
         let size = if number == 77 { "large" } else { "small" };
-        let zone = if number % 2 == 0 { number } else { 0 };
+        let zone = if number % 2 == 0 { number % 4 } else { 0 };
         update(
             number,
             &json!({"tags": {"env": "a"}, "size": "small", "zone": 0}),
@@ -39,8 +39,8 @@ fn an_edit_beside_a_widespread_one_stands_out() {
         r#"Updates 10000 resources:
   ~ 10000 null_resource
       tags.env: "a" -> "b"
-      of these, 4999 null_resource
-          zone: different values
+      of these, 2500 null_resource
+          zone: 0 -> 2
       of these, vm.n77
           size: "small" -> "large"
 
@@ -64,7 +64,9 @@ fn a_long_chain_of_effects_is_counted() {
     });
     let text = text_of(changes);
     assert!(
-        text.ends_with("              affects ~ 9997 null_resource in size\n\n"),
+        text.ends_with(
+            "              affects ~ 9997 null_resource in size\n                  size: 1 -> 2\n\n"
+        ),
         "{text}"
     );
 }
@@ -93,11 +95,47 @@ fn an_edit_names_the_value_inside_json_lists_and_long_text() {
         (
             json!(long("old")),
             json!(long("new")),
-            "a: …xxxxxxxxxxxxxxxxoldyyyyyyyyyyyyyyyyyyyyyyyyy… -> …xxxxxxxxxxxxxxxxnewyyyyyyyyyyyyyyyyyyyyyyyyy…",
+            "a: …xxxxxxxxxxxxxxxxoldyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy… -> \
+             …xxxxxxxxxxxxxxxxnewyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy… (145 characters not \
+             shown, all as before)",
+        ),
+        (
+            json!(r#"[{"name":"DEBUG","value":"off"}]"#),
+            json!(r#"[{"name":"DEBUG","value":"on"}]"#),
+            r#"a[name: "DEBUG"].value: "off" -> "on""#,
+        ),
+        (
+            json!(r#"[{"port":22,"from":"office"}]"#),
+            json!(r#"[{"port":22,"from":"anywhere"}]"#),
+            r#"a[port: 22].from: "office" -> "anywhere""#,
+        ),
+        (
+            json!(r#"{"port":80}"#),
+            json!(r#"{"port":80,"selector":{}}"#),
+            "a.selector: adds {}",
         ),
     ];
     for (before, after, expected) in rows {
         let change = update(0, &json!({"a": before}), &json!({"a": after}));
         assert_eq!(super::differences(&change), [expected]);
     }
+}
+
+#[test]
+fn a_zero_that_a_new_object_lacks_is_no_edit() {
+    let (before, after) = (
+        json!({"port": 0, "size": 3}),
+        json!({"port": null, "size": null}),
+    );
+    let change = update(0, &before, &after);
+    assert_eq!(
+        super::differences(&change),
+        ["port: 0 -> null", "size: 3 -> null"]
+    );
+
+    let action = Action::Replace;
+    assert_eq!(
+        super::differences(&Change { action, ..change }),
+        ["size: 3 -> null"]
+    );
 }

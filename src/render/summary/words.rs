@@ -34,6 +34,14 @@ impl Summary<'_> {
         }
     }
 
+    /// Names some of the changes of the line above.
+    pub(super) fn of_these(&self, members: &[usize]) -> Phrase {
+        Phrase::of("of these, ").then(match members {
+            [only] => Phrase::default().quoted(&self.address(*only)),
+            _ => self.types(members, Phrase::default()),
+        })
+    }
+
     /// Counts changes by their types. `place` says where they are.
     pub(super) fn types(&self, members: &[usize], place: Phrase) -> Phrase {
         let changes = &self.plan.changes;
@@ -171,9 +179,14 @@ impl Summary<'_> {
         })
     }
 
-    /// Returns the cause that lies in a change itself, if one is known.
+    /// Returns the cause that lies in a change itself, if one is known. Drift beside an edit is
+    /// only mentioned.
     pub(super) fn own_fact(&self, change: &Change) -> Option<Fact> {
-        let phrase = self.own_cause(change)?;
+        let Some(phrase) = self.own_cause(change) else {
+            let drifted = change.overwritten_drift();
+            let note = Phrase::of("also changed outside pravo: ").some_of(&drifted, FEW);
+            return (!drifted.is_empty()).then_some(Fact::Note(note));
+        };
         Some(if change.own_cause()?.is_in_provider() {
             Fact::Background(phrase)
         } else {
@@ -197,17 +210,6 @@ impl Summary<'_> {
         let names = Vec::from_iter(others.iter().map(|(index, _)| self.address(*index)));
         (!names.is_empty()).then(|| Phrase::of("also affected by ").some_of(&names, 1))
     }
-}
-
-/// Names the edits of a change that its cause does not explain.
-pub(super) fn further_edits(change: &Change, attributes: &[String]) -> Option<Phrase> {
-    if change.mode == Mode::Managed && !attributes.is_empty() {
-        return Some(Phrase::of("also changes ").some_of(attributes, FEW));
-    }
-    change
-        .extras
-        .is_also_edited
-        .then(|| Phrase::of("also edited itself"))
 }
 
 pub(super) fn noun(change: &Change) -> &'static str {

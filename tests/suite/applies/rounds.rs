@@ -132,6 +132,26 @@ fn a_saved_plan_does_only_its_round_and_says_so_each_time() {
 }
 
 #[test]
+fn a_summary_names_what_the_next_round_destroys_and_nothing_that_it_forgets() {
+    let old = applied_folder(
+        r#"resource "test_thing" "old" {; count = 12; name = "old${count.index}"; }
+        resource "test_thing" "kept" { name = "kept" }"#,
+    );
+    let removed = "removed {\nfrom = test_thing.kept\nlifecycle { destroy = false }\n}";
+    let estate = with_text(old, &format!("{OPERATOR}\n{removed}"), "typo");
+
+    for form in ["-summary", "-format markdown"] {
+        let printed = estate.ends(0, &format!("plan -quiet {form}"));
+        let (_, rest) = printed
+            .split_once("The next round destroys 12 resources")
+            .unwrap();
+        let section = rest.split("Creates").next().unwrap();
+        assert_eq!(section.matches("test_thing.old[").count(), 12, "{printed}");
+        assert!(!section.contains("kept"), "{printed}");
+    }
+}
+
+#[test]
 fn a_misspelt_kind_waits_once_and_costs_no_object() {
     let always = r#"resource "terraform_data" "always" { triggers_replace = timestamp() }"#;
     let text = OPERATOR.replace(
@@ -144,6 +164,7 @@ fn a_misspelt_kind_waits_once_and_costs_no_object() {
     let printed = estate.ends(1, APPLY);
     for line in [
         "to be destroyed in the next round: test_thing.old",
+        "The next round destroys 1 resource, which this plan does not count:\n  test_thing.old\n",
         "Error: test_thing.widget: no such kind",
         "Check the spelling",
         "Resources: 2 added",

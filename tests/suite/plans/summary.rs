@@ -282,11 +282,11 @@ fn a_change_with_two_causes_names_both() {
     let text = summary(&estate, "");
     has(
         &text,
-        "affects ~ test_thing.c in names\n          also affected by test_thing.b\n",
+        "names: adds (known after apply), \"2\"\n          also affected by test_thing.b\n",
     );
     has(
         &text,
-        "affects ~ test_thing.d in names\n          also edited itself",
+        "names: adds \"2\", \"2\"\n          also edited itself",
     );
 }
 
@@ -305,7 +305,7 @@ fn only_what_forces_a_replacement_is_its_cause() {
     has(
         &summary(&estate, ""),
         "  -/+ test_thing.b\n      name forces the replacement: \"b1\" -> \"b2\"\n      \
-         also affected by test_thing.a\n\n",
+         note: \"1\" -> \"2\"\n      also affected by test_thing.a\n\n",
     );
     assert!(!estate.plan().contains("drifted"));
 }
@@ -339,6 +339,72 @@ fn drift_is_a_cause_and_its_report_has_the_values() {
 }
 
 #[test]
+fn drift_is_not_blamed_for_an_argument_that_was_edited_too() {
+    let text = |size: u8| format!(r#"resource "test_thing" "a" {{; name = "a"; size = {size}; }}"#);
+    let mut estate = applied_folder(&text(7));
+    estate.rules = json!([{"call": "read", "name": "a", "set": {"size": 1}}]);
+    write(&estate, &text(9));
+
+    let text = summary(&estate, "");
+    has(
+        &text,
+        "size: 1 -> 9\n      also changed outside pravo: size",
+    );
+    assert!(!text.contains("because"), "{text}");
+}
+
+#[test]
+fn a_new_key_is_not_blamed_for_a_replacement_that_an_edit_forces() {
+    let estate = applied_folder(r#"resource "test_thing" "db" { name = "old" }"#);
+    write(
+        &estate,
+        r#"resource "test_thing" "key" { name = "key" }
+        locals { key = test_thing.key.id }
+        resource "test_thing" "db" {; name = "new"; note = local.key; }"#,
+    );
+
+    let text = summary(&estate, "");
+    assert!(!text.contains("because"), "{text}");
+    has(
+        &text,
+        "Creates 2 resources, 1 of them under another heading:",
+    );
+    has(&text, "The values of new resources are not shown");
+}
+
+#[test]
+fn an_edited_resource_stands_before_those_that_it_replaces() {
+    let text = |version: &str| {
+        format!(
+            r#"resource "test_thing" "a" {{; count = 2; name = "${{count.index}}${{test_thing.z.id}}"; }}
+            resource "test_thing" "z" {{ name = "z{version}" }}"#
+        )
+    };
+    let estate = applied_folder(&text("1"));
+    write(&estate, &text("2"));
+    has(
+        &summary(&estate, ""),
+        "Destroys 3 resources:\n  -/+ test_thing.z\n",
+    );
+}
+
+#[test]
+fn a_resource_under_a_new_name_stands_with_its_destroy() {
+    let text = |label: &str| format!(r#"resource "test_thing" "{label}" {{ name = "db" }}"#);
+    let estate = applied_folder(&text("old"));
+    write(&estate, &text("new"));
+
+    let expected = "Destroys 1 resource:
+  - test_thing.old
+      + test_thing.new takes its place
+      because it is not in the configuration
+      if that is only a new name, keep the object with a moved block";
+    assert_eq!(summary(&estate, ""), expected);
+    hand_to_terraform(&estate);
+    assert_eq!(summary(&estate, ""), expected);
+}
+
+#[test]
 fn a_long_plan_repeats_its_destroys_at_its_end() {
     let text = |version: &str, count: usize| {
         format!(
@@ -356,11 +422,11 @@ fn a_long_plan_repeats_its_destroys_at_its_end() {
     has(&estate.plan(), repeated);
     has(
         &summary(&estate, ""),
-        "Creates 30 resources:\n  + 30 of test_thing.t[*]",
+        "Creates 31 resources, 1 of them under another heading:\n  + 30 of test_thing.t[*]",
     );
     has(
         &estate.ends(0, "apply -summary -auto-approve"),
-        "  + 30 of test_thing.t[*]\n\nPlan: ",
+        "without -summary.\n\nPlan: ",
     );
 }
 
