@@ -1,6 +1,7 @@
 //! Renders errors and warnings: briefly for a log, or with their lines of source for a terminal.
 
 mod blank;
+mod skeleton;
 #[cfg(test)]
 mod tests;
 
@@ -43,19 +44,14 @@ pub fn for_log(diagnostic: &Diagnostic, paint: Paint, read: &ReadSource<'_>) -> 
     out
 }
 
-/// Returns the first line that a mistake points at, after its number. Of a long line only the part
-/// around the mistake stays.
+/// Returns the start of the line that a mistake points at, without its possible secrets.
 fn numbered_line(mistake: &Diagnostic, read: &ReadSource<'_>) -> Option<String> {
-    let (text, span) = quoted_lines(mistake, read)?;
-    let skipped = text[..span.start]
-        .chars()
-        .count()
-        .saturating_sub(MAX_WIDTH / 2);
-    let line = text.lines().next()?.chars().skip(skipped);
-    let line = String::from_iter(line.take(MAX_WIDTH));
+    let (text, _) = quoted_lines(mistake, read)?;
+    let line = skeleton::of(text.lines().next()?);
+    let line = String::from_iter(line.chars().take(MAX_WIDTH));
 
     let number = mistake.labels()[0].start.line;
-    (!line.trim().is_empty()).then(|| format!("    {number} | {}\n", line.trim()))
+    (!line.is_empty()).then(|| format!("    {number} | {line}\n"))
 }
 
 /// Returns one line for each mistake, in the form that editors know from compilers.

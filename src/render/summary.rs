@@ -201,6 +201,7 @@ impl<'a> Summary<'a> {
             lines.extend(members.iter().map(|it| Line::new(0, self.subject(&[*it]))));
         } else {
             lines.push(Line::new(0, self.subject(&members)));
+            lines.extend(self.namely(&members).map(|it| Line::new(1, it)));
         }
         push_facts(lines, &family.shared, 1);
 

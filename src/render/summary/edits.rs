@@ -151,6 +151,7 @@ impl Walk<'_> {
 
     fn fields<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>, name: &str) {
         let has_keys = is_map(slot.shape);
+        let mut emptied = Vec::new();
         for field in pair.names() {
             let inner = Slot {
                 shape: slot.shape.field(field),
@@ -167,22 +168,32 @@ impl Walk<'_> {
                     .iter()
                     .all(|it| it.values == Values::Alike)
             {
-                self.empty_entry(pair.key(field), inner, &name);
+                let removed = self.empty_entry(pair.key(field), inner, &name);
+                emptied.extend(removed.map(|it| it.named(field)));
             }
+        }
+
+        // Services fill their documents with empty entries, so those that go share a line.
+        if !emptied.is_empty() {
+            self.push(slot, name, Values::Removed(Inline::joined(emptied)));
         }
     }
 
-    /// Notes a key that comes or goes with an empty value.
-    fn empty_entry(&mut self, pair: Pair<'_>, slot: Slot<'_, '_>, name: &str) {
+    /// Notes a key that comes with an empty value, or gets another empty one. Returns the value of
+    /// one that goes.
+    fn empty_entry(&mut self, pair: Pair<'_>, slot: Slot<'_, '_>, name: &str) -> Option<Inline> {
         match (pair.before.map(plain), pair.after) {
             (None, Some(added)) => self.push(slot, name, Values::Added(self.inline(added, slot))),
-            // Services fill their documents with such entries.
-            (Some(Data::Null | Data::List(_)), None) => {}
-            (Some(removed), None) => {
-                self.push(slot, name, Values::Removed(self.inline(removed, slot)))
+            (Some(removed), None) => return Some(self.inline(removed, slot)),
+            // In a document, null may mean "none" where an empty value means "all".
+            (Some(old), Some(new))
+                if old != plain(new) && text::scalar(old).and(text::scalar(new)).is_some() =>
+            {
+                self.whole(old, plain(new), slot, name);
             }
             _ => {}
         }
+        None
     }
 
     fn elements<'a>(&mut self, old: &'a [Data], new: &'a [Data], slot: Slot<'_, 'a>, name: &str) {
@@ -194,10 +205,10 @@ impl Walk<'_> {
         changed.retain(|(_, pair)| pair.glyph() != Glyph::None);
 
         // If one element goes and one comes, that is most likely an edit of it.
-        if let [(_, removed), (index, added)] = changed[..]
+        if let [(old_index, removed), (index, added)] = changed[..]
             && removed.after.is_none()
             && added.before.is_none()
-            && removed.before != added.after
+            && (old_index == index || slot.shape.is_set())
         {
             let before = removed.before;
             changed = vec![(index, Pair { before, ..added })];
@@ -211,8 +222,8 @@ impl Walk<'_> {
                 ..slot
             };
             match (pair.before, pair.after) {
-                (None, Some(element)) => added.push(self.inline(element, inner)),
-                (Some(element), None) => removed.push(self.inline(element, inner)),
+                (None, Some(element)) => added.push((index, self.inline(element, inner))),
+                (Some(element), None) => removed.push((index, self.inline(element, inner))),
                 _ => {
                     let index = (new.len() > 1 && !slot.shape.is_set()).then_some(index);
                     let selector = self.selector(pair, slot.shape, inner, index);
@@ -221,11 +232,30 @@ impl Walk<'_> {
             }
         }
 
-        if !removed.is_empty() {
-            self.push(slot, name, Values::Removed(Inline::joined(removed)));
-        }
-        if !added.is_empty() {
-            self.push(slot, name, Values::Added(Inline::joined(added)));
+        self.push_runs(removed, old.len(), slot, name, Values::Removed);
+        self.push_runs(added, new.len(), slot, name, Values::Added);
+    }
+
+    /// Gives adjacent elements of a list with this length one edit. It has their index unless they
+    /// are the last ones. All elements of a set count as adjacent.
+    fn push_runs(
+        &mut self,
+        elements: Vec<(usize, Inline)>,
+        length: usize,
+        slot: Slot<'_, '_>,
+        name: &str,
+        values: fn(Inline) -> Values,
+    ) {
+        let is_set = slot.shape.is_set();
+        for run in elements.chunk_by(|one, next| is_set || one.0 + 1 == next.0) {
+            let start = run[0].0;
+            let name = if is_set || start + run.len() == length {
+                name.to_owned()
+            } else {
+                format!("{name}[{start}]")
+            };
+            let texts = run.iter().map(|(_, text)| text.clone());
+            self.push(slot, &name, values(Inline::joined(texts.collect())));
         }
     }
 

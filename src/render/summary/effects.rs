@@ -73,6 +73,9 @@ impl<'a> Summary<'a> {
         };
 
         let Family { shared, groups } = groups::family(members.iter().map(describe).collect());
+        if !shared.is_empty() {
+            lines.extend(self.namely(members).map(|it| Line::new(depth, it)));
+        }
         push_facts(lines, &shared, depth);
         for group in groups.iter().filter(|it| !it.facts.is_empty()) {
             lines.push(Line::new(depth, self.of_these(&group.members)));

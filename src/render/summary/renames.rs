@@ -6,8 +6,11 @@ use pravo_model::{Address, Data};
 use pravo_plan::{Action, Change};
 use std::collections::{HashMap, HashSet};
 
-/// The number of pairs of one type above which their values are not compared.
-const MAX_PAIRS: usize = 1_000_000;
+/// The number of old objects with which a new one is compared.
+const MAX_COMPARED: usize = 4;
+
+/// A string somewhere in an object, with the name of the argument that it lies in.
+type Text<'a> = (&'a str, &'a str);
 
 /// Returns the index of each such create by that of its destroy.
 pub(super) fn find(changes: &[Change]) -> HashMap<usize, usize> {
@@ -34,14 +37,7 @@ pub(super) fn find(changes: &[Change]) -> HashMap<usize, usize> {
         pairs.extend(known);
 
         // The planner compares hashes, which unknown arguments and Terraform's file do not give.
-        if destroys.len() * creates.len() <= MAX_PAIRS {
-            for destroy in destroys {
-                let is_same =
-                    |create: &usize| has_same_arguments(&changes[destroy], &changes[*create]);
-                let place = creates.iter().position(is_same);
-                pairs.extend(place.map(|it| (destroy, creates.remove(it))));
-            }
-        }
+        pairs.extend(by_values(changes, &destroys, &creates));
     }
     pairs
 }
@@ -58,42 +54,82 @@ fn of_planner(changes: &[Change], destroys: &[usize], creates: &[usize]) -> Hash
     destroys.iter().filter_map(pair).collect()
 }
 
-/// Returns true if a new object has some text of an old one, and no known value that differs.
-/// Secrets are not compared.
-fn has_same_arguments(destroy: &Change, create: &Change) -> bool {
-    let (Some(old), Some(Data::Map(new))) = (&destroy.before, create.after.as_deref()) else {
-        return false;
+/// Pairs a new object with an old one that has its rarest text, and no known value that differs.
+fn by_values(changes: &[Change], destroys: &[usize], creates: &[usize]) -> HashMap<usize, usize> {
+    let mut owners = HashMap::<Text<'_>, Vec<usize>>::new();
+    for &destroy in destroys.iter().filter(|_| !creates.is_empty()) {
+        let change = &changes[destroy];
+        for text in texts(change, change.before.as_deref()) {
+            owners.entry(text).or_default().push(destroy);
+        }
+    }
+
+    let mut pairs = HashMap::new();
+    for &create in creates.iter().filter(|_| !destroys.is_empty()) {
+        let change = &changes[create];
+        let count = |text: &Text<'_>| owners.get(text).map_or(0, Vec::len);
+        let rarest = telling_texts(change).into_iter().min_by_key(count);
+        let Some(candidates) = rarest.and_then(|it| owners.get_mut(&it)) else {
+            continue;
+        };
+
+        let is_same = |destroy: &usize| {
+            let edits = || edits::between(&changes[*destroy], change);
+            !pairs.contains_key(destroy) && edits().iter().all(|it| !it.values.are_plain())
+        };
+        if let Some(place) = candidates.iter().take(MAX_COMPARED).position(is_same) {
+            pairs.insert(candidates.remove(place), create);
+        }
+    }
+    pairs
+}
+
+/// Returns the texts of a new object that may show which old one it is. While an argument is
+/// unknown, an optional setting does not, since it may be a default.
+fn telling_texts(create: &Change) -> Vec<Text<'_>> {
+    let is_unknown = |name: &str| {
+        let value = create.after.as_ref().and_then(|it| it.get(name));
+        value.is_some_and(|it| !it.is_wholly_known())
+    };
+    let mut attributes = create.schema.attributes.iter();
+    let has_unknown = attributes.any(|it| !it.computed && is_unknown(&it.name));
+
+    let tells = |name: &str| match create.schema.attribute(name) {
+        _ if name.contains("name") || name == "tags" => true,
+        Some(attribute) => attribute.required || !attribute.computed && !has_unknown,
+        None => !has_unknown,
+    };
+    let mut texts = texts(create, create.after.as_deref());
+    texts.retain(|(name, _)| tells(name));
+    texts
+}
+
+/// Returns the texts of an object of a change. Secrets are left out, and so are never compared.
+fn texts<'a>(change: &'a Change, object: Option<&'a Data>) -> Vec<Text<'a>> {
+    let Some(Data::Map(arguments)) = object else {
+        return Vec::new();
     };
     let is_secret = |name: &str| {
-        let mut paths = create
+        let mut paths = change
             .extras
             .sensitive
             .iter()
-            .chain(&destroy.extras.sensitive_before);
-        create.schema.attribute(name).is_some_and(|it| it.sensitive)
+            .chain(&change.extras.sensitive_before);
+        change.schema.attribute(name).is_some_and(|it| it.sensitive)
             || paths.any(|path| edits::names(path).next().is_none_or(|it| it == name))
     };
 
-    // Most pairs differ in a text, which is quick to see.
-    let is_text = |value: &Data| value.untyped().as_str().is_some_and(|it| !it.is_empty());
-    let is_equal = |name: &str, value: &Data| old.get(name).is_some_and(|it| it.means(value));
-    let shown = || {
-        new.iter()
-            .filter(|(name, value)| has_text(value) && !is_secret(name))
-    };
-    shown().all(|(name, value)| !is_text(value) || is_equal(name, value))
-        && shown().any(|(name, value)| is_equal(name, value))
-        && edits::between(destroy, create)
-            .iter()
-            .all(|it| !it.values.are_plain())
-}
-
-/// Returns true if a value is or contains a string that is not empty.
-fn has_text(value: &Data) -> bool {
-    match value.untyped() {
-        Data::String(text) => !text.is_empty(),
-        Data::List(items) => items.iter().any(has_text),
-        Data::Map(entries) => entries.values().any(has_text),
-        _ => false,
+    let mut texts = Vec::new();
+    let mut open = Vec::from_iter(arguments.iter().filter(|(name, _)| !is_secret(name)));
+    while let Some((name, value)) = open.pop() {
+        match value.untyped() {
+            Data::String(text) if !text.is_empty() => texts.push((name, text.as_str())),
+            Data::List(items) => open.extend(items.iter().map(|it| (name, it))),
+            Data::Map(entries) => open.extend(entries.values().map(|it| (name, it))),
+            _ => {}
+        }
     }
+    texts.sort_unstable();
+    texts.dedup();
+    texts
 }

@@ -76,7 +76,7 @@ fn an_edit_names_the_value_inside_json_lists_and_long_text() {
     let long = |word: &str| format!("{}{word}{}", "x".repeat(100), "y".repeat(100));
     let rows = [
         (
-            json!(r#"[{"image":"v1","ports":[]}]"#),
+            json!(r#"[{"image":"v1"}]"#),
             json!(r#"[{"image":"v2"}]"#),
             r#"a.image: "v1" -> "v2""#,
         ),
@@ -86,6 +86,17 @@ fn an_edit_names_the_value_inside_json_lists_and_long_text() {
             "a: the same value in another form",
         ),
         (json!(["p"]), json!(["p", "q"]), r#"a: adds "q""#),
+        (json!(["p"]), json!(["q", "p"]), r#"a[0]: adds "q""#),
+        (
+            json!(r#"{"b":null}"#),
+            json!(r#"{"b":{}}"#),
+            "a.b: null -> {}",
+        ),
+        (
+            json!(r#"{"b":[],"c":1}"#),
+            json!(r#"{"c":1}"#),
+            "a: removes b: []",
+        ),
         (
             json!([{"n": 1}, {"n": 2}]),
             json!([{"n": 1}, {"n": 3}]),
@@ -137,5 +148,18 @@ fn a_zero_that_a_new_object_lacks_is_no_edit() {
     assert_eq!(
         super::differences(&Change { action, ..change }),
         ["size: 3 -> null"]
+    );
+}
+
+#[test]
+fn a_few_resources_with_a_further_edit_are_named() {
+    let changes = (0..20).map(|number| {
+        let after = json!({"stage": "b", "public": number % 10 == 3});
+        update(number, &json!({"stage": "a", "public": false}), &after)
+    });
+    let text = text_of(changes);
+    assert!(
+        text.contains("of these, vm.n3, vm.n13\n          public: false -> true"),
+        "{text}"
     );
 }

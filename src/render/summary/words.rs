@@ -14,6 +14,9 @@ use std::collections::HashSet;
 /// The number of names in a list, after which the others are counted.
 pub(super) const FEW: usize = 3;
 
+/// The number of changes with equal values up to which each is named.
+const MOST_NAMED: usize = 8;
+
 /// The number of columns after which a list of types ends.
 const LIST_WIDTH: usize = 66;
 
@@ -34,11 +37,23 @@ impl Summary<'_> {
         }
     }
 
-    /// Names some of the changes of the line above.
+    /// Names some of the changes of the line above, or counts them if they are many.
     pub(super) fn of_these(&self, members: &[usize]) -> Phrase {
-        Phrase::of("of these, ").then(match members {
-            [only] => Phrase::default().quoted(&self.address(*only)),
-            _ => self.types(members, Phrase::default()),
+        let named = self.addresses(members);
+        Phrase::of("of these, ")
+            .then(named.unwrap_or_else(|| self.types(members, Phrase::default())))
+    }
+
+    /// Returns a line that says which changes a count stands for, unless they are many.
+    pub(super) fn namely(&self, members: &[usize]) -> Option<Phrase> {
+        let named = self.addresses(members).filter(|_| members.len() > 1)?;
+        Some(Phrase::of("namely ").then(named))
+    }
+
+    fn addresses(&self, members: &[usize]) -> Option<Phrase> {
+        (members.len() <= MOST_NAMED).then(|| {
+            let names = Vec::from_iter(members.iter().map(|it| self.address(*it)));
+            Phrase::default().some_of(&names, MOST_NAMED)
         })
     }
 

@@ -316,7 +316,7 @@ fn each_keys(value: &Value) -> Result<Option<Keys>> {
             .instead_of("a map or a set of strings")
             .about("for_each");
         return Err(match value.items() {
-            Some(items) => error.with_help(advice_for_each(items)),
+            Some(items) => error.with_help(advice_for_each(items, value.is_set())),
             None => error,
         });
     }
@@ -332,18 +332,20 @@ fn each_keys(value: &Value) -> Result<Option<Keys>> {
     let keys = items.iter().map(|item| {
         item.as_str().map(key).ok_or_else(|| {
             let error = item.instead_of("a string").about("an element of for_each");
-            error.with_help(advice_for_each(items))
+            error.with_help(advice_for_each(items, value.is_set()))
         })
     });
     keys.collect::<Result<_>>().map(Some)
 }
 
 /// Says how to make of these elements what `for_each` accepts.
-fn advice_for_each(items: &[Value]) -> &'static str {
+fn advice_for_each(items: &[Value], is_set: bool) -> &'static str {
     if items.iter().any(Value::is_mapping) {
         "give each element a key, as in { for it in LIST : it.name => it }"
+    } else if items.iter().any(Value::is_sequence) && is_set {
+        "give each element a key, as in { for it in SET : jsonencode(it) => it }"
     } else if items.iter().any(Value::is_sequence) {
-        "give each element a key, as in { for index, it in tolist(LIST) : index => it }"
+        "give each element a key, as in { for index, it in LIST : index => it }"
     } else if items.iter().any(Value::is_null) {
         "leave out the nulls, as in toset(compact(LIST))"
     } else if items

@@ -87,10 +87,10 @@ impl Week {
         for _ in 0..events {
             let (event, at) = (self.dice.below(20), self.dice.index(self.open.len()));
             match event {
-                0 => self.run_main(),
-                1 if self.has_opentofu => self.turn_of_opentofu(),
+                _ if event == 0 => self.run_main(),
+                _ if event == 1 && self.has_opentofu => self.turn_of_opentofu(),
                 _ if self.open.is_empty() || event < 5 && self.open.len() < 4 => self.open(),
-                0..=10 => self.apply(at),
+                ..=10 => self.apply(at),
                 11..=14 => self.merge(at),
                 15 => self.push(at, "extended"),
                 16 => self.push(at, "amended"),

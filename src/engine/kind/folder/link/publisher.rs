@@ -4,7 +4,7 @@
 //! the [`TfstateSync`] in the state's metadata. One attempt has these steps:
 //!
 //! 1. Read the file, or only its version in a bucket, and check that pravo has imported or written
-//! that version.
+//!    that version.
 //! 2. Reserve a serial number (`begin_version`), and only then read the records.
 //! 3. Record the digest of the new text (`announce`), so that pravo recognises it after a kill.
 //! 4. Write the file on the condition that it has not changed since step 1. Otherwise start over.
