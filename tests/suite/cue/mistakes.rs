@@ -95,11 +95,12 @@ fn the_underline_is_right_however_the_file_was_saved() {
             before.chars().count()
         };
         assert_eq!(column("oops"), column("^^^^"), "{printed}");
-        assert!(
-            !world
-                .on_terminal(&format!("CI=1 pravo {command}"))
-                .contains(" | ")
-        );
+
+        // A log has no underline, and a line of source only for a syntax error.
+        let logged = world.on_terminal(&format!("CI=1 pravo {command}"));
+        let is_syntax_error = !source.contains("+ oops");
+        assert!(!logged.contains('^'), "{logged}");
+        assert_eq!(logged.contains(" | "), is_syntax_error, "{logged}");
     }
 }
 
