@@ -15,6 +15,8 @@ pub(crate) const TRY_LATER: &str = "; try again later";
 pub(crate) enum Cause {
     /// The network or the store has trouble. The request may have been carried out.
     Temporary,
+    /// A rate limit has refused the request. That passes in the same way, but nothing was done.
+    RateLimited,
     /// The store has no room. Somebody may make some, but hardly within seconds.
     Full,
     /// The credentials have to be read again.
@@ -27,6 +29,12 @@ pub(crate) enum Cause {
     NoBucket,
     /// A retry would fail in the same way.
     Permanent,
+}
+
+impl Cause {
+    pub(crate) fn is_temporary(self) -> bool {
+        matches!(self, Self::Temporary | Self::RateLimited)
+    }
 }
 
 /// A failed attempt. Its text may still contain secrets.

@@ -152,9 +152,9 @@ impl Requests {
         condition: Option<IfMatch<'_>>,
     ) -> Result<Deleted, Error> {
         let full_key = &self.full_key(key);
-        let send = |attempt| async move {
+        let send = |may_be_done| async move {
             match self.service.delete(full_key, condition).await? {
-                Deleted::No if attempt > 1 => Ok(Deleted::Perhaps),
+                Deleted::No if may_be_done => Ok(Deleted::Perhaps),
                 answer => Ok(answer),
             }
         };
@@ -218,16 +218,23 @@ impl Requests {
         Ok((all, directories))
     }
 
-    /// Sends a request until it succeeds or is given up. `send` gets the number of the attempt.
-    async fn repeat<T, F>(&self, verb: &str, key: &str, send: impl Fn(u32) -> F) -> Result<T, Error>
+    /// Sends a request until it succeeds or is given up. `send` gets true if an earlier attempt
+    /// may have been carried out.
+    async fn repeat<T, F>(
+        &self,
+        verb: &str,
+        key: &str,
+        send: impl Fn(bool) -> F,
+    ) -> Result<T, Error>
     where
         F: Future<Output = Result<T, Failure>>,
     {
         let sent_at = self.clock.now();
         let mut attempt = 1;
         let mut renewals = 0;
+        let mut may_be_done = false;
         loop {
-            let Failure { cause, text } = match Box::pin(self.attempt(send(attempt))).await {
+            let Failure { cause, text } = match Box::pin(self.attempt(send(may_be_done))).await {
                 Ok(answer) => {
                     self.has_given_up.store(false, Ordering::Relaxed);
                     self.retry_budget.note_answer(attempt > 1);
@@ -237,6 +244,7 @@ impl Requests {
             };
             let text = self.secrets.mask(text);
             tracing::debug!(verb, key, attempt, text, "a request failed");
+            may_be_done |= cause == Cause::Temporary;
 
             let lasting = match cause {
                 Cause::Denied => Some(io::ErrorKind::PermissionDenied),
@@ -247,8 +255,8 @@ impl Requests {
                 return Err(self.io_error(verb, key, io::Error::new(kind, text)));
             }
 
-            let may_pass = cause == Cause::Temporary
-                || cause == Cause::Full && self.retry_budget.has_results();
+            let may_pass =
+                cause.is_temporary() || cause == Cause::Full && self.retry_budget.has_results();
             let retry = if may_pass {
                 let problem = self.failed(verb, key, text.trim_end_matches(TRY_LATER));
                 self.retry_budget
@@ -299,7 +307,7 @@ impl Requests {
             // Credentials that expire during a long wait still get their first renewal.
             Cause::Expired if renewals == 0 && attempt > self.attempts => return true,
             Cause::Expired => renewals < RENEWALS,
-            Cause::NoCredentials | Cause::Temporary => true,
+            Cause::NoCredentials | Cause::RateLimited | Cause::Temporary => true,
         };
         let is_down = self.meter.clock().is_none() || self.has_given_up.load(Ordering::Relaxed);
         can_pass && attempt < self.attempts && (!is_down || attempt < FEW_ATTEMPTS)

@@ -133,7 +133,7 @@ impl S3 {
         let right = match self.list(key, None, None).await {
             Ok(page) if page.objects.iter().all(|it| it.key != key) => return Ok(None),
             Ok(_) => "s3:GetObject".to_owned(),
-            Err(failure) if failure.cause == Cause::Temporary => return Err(failure),
+            Err(failure) if failure.cause.is_temporary() => return Err(failure),
             Err(_) => format!(
                 "{}, and s3:GetObject if the object exists",
                 right_to_list(key)

@@ -78,10 +78,11 @@ impl Answer<'_> {
         } = self;
         Meaning::Failed(match (api, status, code) {
             _ if status == 507 || FULL.contains(&code) => Cause::Full,
-            _ if THROTTLING.contains(&code) || PASSING.contains(&code) => Cause::Temporary,
+            _ if status == 429 || THROTTLING.contains(&code) => Cause::RateLimited,
+            _ if PASSING.contains(&code) => Cause::Temporary,
             (AwsJson, 501, _) => Cause::Denied,
             (_, 501, _) => Cause::Permanent,
-            (_, 408 | 429 | 500.., _) => Cause::Temporary,
+            (_, 408 | 500.., _) => Cause::Temporary,
             (Login, ..) => Cause::Permanent,
 
             (S3, _, "NoSuchKey") | (Azure, 404, "BlobNotFound") => return Meaning::Missing,
@@ -136,7 +137,7 @@ impl Answer<'_> {
 #[cfg(test)]
 mod tests {
     use super::Api::{AwsJson, Azure, Google, Login, S3};
-    use super::Cause::{Denied, Expired, Full, NoBucket, Permanent, Temporary};
+    use super::Cause::{Denied, Expired, Full, NoBucket, Permanent, RateLimited, Temporary};
     use super::Meaning::{Failed, LostRace, Missing};
     use super::*;
 
@@ -149,8 +150,8 @@ mod tests {
             (S3, 412, "PreconditionFailed", "", LostRace),
             (S3, 409, "ConditionalRequestConflict", "", Failed(Temporary)),
             (S3, 409, "OperationAborted", "", Failed(Temporary)),
-            (S3, 400, "Throttling", "", Failed(Temporary)),
-            (S3, 403, "RequestThrottled", "", Failed(Temporary)),
+            (S3, 400, "Throttling", "", Failed(RateLimited)),
+            (S3, 403, "RequestThrottled", "", Failed(RateLimited)),
             (S3, 403, "AccessDenied", "explicit deny", Failed(Denied)),
             (S3, 403, "SignatureDoesNotMatch", "", Failed(Permanent)),
             (S3, 400, "ExpiredToken", "", Failed(Expired)),
@@ -178,8 +179,8 @@ mod tests {
                 "constraint",
                 Failed(Permanent),
             ),
-            (Google, 429, "", "", Failed(Temporary)),
-            (Google, 403, "rateLimitExceeded", "", Failed(Temporary)),
+            (Google, 429, "", "", Failed(RateLimited)),
+            (Google, 403, "rateLimitExceeded", "", Failed(RateLimited)),
             (
                 AwsJson,
                 400,
@@ -187,7 +188,13 @@ mod tests {
                 "",
                 Failed(Denied),
             ),
-            (AwsJson, 400, "RequestLimitExceeded", "", Failed(Temporary)),
+            (
+                AwsJson,
+                400,
+                "RequestLimitExceeded",
+                "",
+                Failed(RateLimited),
+            ),
             (Login, 403, "AccessDenied", "", Failed(Permanent)),
             (Login, 400, "IDPCommunicationError", "", Failed(Temporary)),
             (Login, 503, "", "", Failed(Temporary)),

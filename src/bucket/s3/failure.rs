@@ -21,7 +21,7 @@ impl Failure {
         let is_about_kms = code.starts_with("KMS.") || message.contains("kms:");
 
         let advice = match (cause, status, code) {
-            (Cause::Temporary, ..) => TRY_LATER,
+            (Cause::Temporary | Cause::RateLimited, ..) => TRY_LATER,
             (Cause::Full, ..) => "; make room in the store",
             (Cause::NoBucket, ..) => "; create the bucket, as pravo never does",
             (_, _, "RequestTimeTooSkewed") => "; set the clock of this machine",

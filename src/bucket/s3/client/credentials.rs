@@ -3,7 +3,7 @@
 use super::account::AccountGuard;
 use super::profiles::{Profiles, variable};
 use super::role::{AssumedRole, BareStatus, WebToken, token_service};
-use crate::failure::{Answer, Api, Cause, TRY_LATER};
+use crate::failure::{Answer, Api, TRY_LATER};
 use crate::lock;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
@@ -202,7 +202,7 @@ fn is_outage(error: &CredentialsError) -> bool {
             code,
             message: "",
         };
-        answer.cause() == Cause::Temporary
+        answer.cause().is_temporary()
     };
 
     // The default chain has asked each source, and none applies to this machine.
