@@ -1,5 +1,7 @@
 //! The error for an invalid value, with its path.
 
+use crate::types;
+use pravo_model::json::{self, Problem};
 use pravo_model::{AttributePath, PathStep};
 use std::fmt;
 
@@ -32,6 +34,21 @@ impl ValueError {
     /// Returns the path of the error.
     pub fn path(&self) -> AttributePath {
         AttributePath(self.reversed.iter().rev().cloned().collect())
+    }
+}
+
+impl From<json::Error> for ValueError {
+    fn from(error: json::Error) -> Self {
+        let mut reversed = error.reversed_path;
+        let problem = match (error.problem, reversed.first().cloned()) {
+            (Problem::WrongType(kind), _) => format!("expected {}", types::name(&kind)),
+            (Problem::NotInSchema, Some(PathStep::Attribute(name))) => {
+                reversed.remove(0);
+                format!("the type has no attribute {name:?}")
+            }
+            (problem, _) => format!("the value {problem}"),
+        };
+        Self { reversed, problem }
     }
 }
 

@@ -1,12 +1,12 @@
 //! The provider plugin protocol, versions 5 and 6, and the conversions between its messages and the
-//! types of `pravo-state`. The client (`pravo-provider`) and the bundled plugins share it. Start
+//! types of `pravo-model`. The client (`pravo-provider`) and the bundled plugins share it. Start
 //! with [`value`].
 //!
 //! - [`tfplugin6`], [`tfplugin5`], [`plugin`] and [`health`] are generated from the `.proto` files,
 //!   which `tests/generated.rs` checks. Messages that are the same in both versions share a Rust
 //!   type.
 //! - [`value`] converts a [`pravo_model::Data`] to a `DynamicValue`, using [`msgpack`].
-//! - [`json`] is the JSON form of a value, which records use.
+//! - [`json`] reads the JSON form of a value, which records use.
 //! - [`types`], [`schema`] and [`diagnostic`] convert type constraints, schemas and diagnostics.
 
 pub mod diagnostic;

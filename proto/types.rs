@@ -2,36 +2,13 @@
 //! `["list","number"]`, `["object",{"a":"bool"}]`.
 
 use crate::ValueError;
+use pravo_model::json::{type_from_json, type_to_json};
 use pravo_model::{Data, Name, Type};
-use serde_json::{Map, Value};
-
-/// Converts a type to JSON. Attribute names are sorted, and optional ones are listed in a third
-/// element.
-pub fn to_json(kind: &Type) -> Value {
-    let pair = |name: &str, inner: Value| Value::Array(vec![name.into(), inner]);
-    match kind {
-        Type::Bool => "bool".into(),
-        Type::Number => "number".into(),
-        Type::String => "string".into(),
-        Type::Dynamic => "dynamic".into(),
-        Type::List(inner) => pair("list", to_json(inner)),
-        Type::Set(inner) => pair("set", to_json(inner)),
-        Type::Map(inner) => pair("map", to_json(inner)),
-        Type::Tuple(items) => pair("tuple", items.iter().map(to_json).collect()),
-        Type::Object(attributes, optional) => {
-            let entries = attributes.iter().map(|(k, v)| (k.clone(), to_json(v)));
-            let mut parts = vec!["object".into(), Value::Object(entries.collect())];
-            if !optional.is_empty() {
-                parts.push(optional.iter().map(String::as_str).collect());
-            }
-            Value::Array(parts)
-        }
-    }
-}
+use serde_json::Value;
 
 /// The compact JSON text of a type.
 pub fn to_bytes(kind: &Type) -> Vec<u8> {
-    to_json(kind).to_string().into_bytes()
+    type_to_json(kind).to_string().into_bytes()
 }
 
 /// Reads the JSON text of a type.
@@ -41,63 +18,8 @@ pub fn to_bytes(kind: &Type) -> Vec<u8> {
 pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
     let json: Value = serde_json::from_slice(bytes)
         .map_err(|error| ValueError::new(format!("its type is not valid JSON: {error}")))?;
-    from_json(&json)
-}
-
-/// Reads a type from its JSON.
-///
-/// # Errors
-/// Fails if the JSON is not a valid type.
-pub fn from_json(json: &Value) -> Result<Type, ValueError> {
-    let unknown = || ValueError::new(format!("{json} is not a type"));
-    if let Value::String(name) = json {
-        return match name.as_str() {
-            "bool" => Ok(Type::Bool),
-            "number" => Ok(Type::Number),
-            "string" => Ok(Type::String),
-            "dynamic" => Ok(Type::Dynamic),
-            _ => Err(unknown()),
-        };
-    }
-    let parts = json.as_array().ok_or_else(unknown)?;
-    let name = parts.first().and_then(Value::as_str).ok_or_else(unknown)?;
-    let argument = parts.get(1).ok_or_else(unknown)?;
-    if parts.len() > 2 && !(name == "object" && parts.len() == 3) {
-        return Err(unknown());
-    }
-    match name {
-        "list" => Ok(Type::List(Box::new(from_json(argument)?))),
-        "set" => Ok(Type::Set(Box::new(from_json(argument)?))),
-        "map" => Ok(Type::Map(Box::new(from_json(argument)?))),
-        "tuple" => {
-            let items = argument.as_array().ok_or_else(unknown)?;
-            Ok(Type::Tuple(
-                items.iter().map(from_json).collect::<Result<_, _>>()?,
-            ))
-        }
-        "object" => object(argument.as_object().ok_or_else(unknown)?, parts.get(2)),
-        _ => Err(unknown()),
-    }
-}
-
-fn object(attributes: &Map<String, Value>, optional: Option<&Value>) -> Result<Type, ValueError> {
-    let attributes = attributes
-        .iter()
-        .map(|(name, kind)| Ok((crate::normal::text(name).into_owned(), from_json(kind)?)))
-        .collect::<Result<_, ValueError>>()?;
-    let optional = match optional {
-        None => Vec::new(),
-        Some(names) => names
-            .as_array()
-            .and_then(|names| {
-                names
-                    .iter()
-                    .map(|n| n.as_str().map(str::to_owned))
-                    .collect()
-            })
-            .ok_or_else(|| ValueError::new(format!("{names} names no optional attributes")))?,
-    };
-    Ok(Type::Object(attributes, optional))
+    let json = crate::json::in_nfc(json);
+    type_from_json(&json).map_err(|_| ValueError::new(format!("{json} is not a type")))
 }
 
 /// Infers the type of a value: a list is a tuple, a map is an object, and null or unknown is

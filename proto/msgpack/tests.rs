@@ -243,7 +243,17 @@ fn mismatches_name_the_place_and_not_the_value() {
     let error = msgpack::encode(&value, &of).unwrap_err();
     let text = "a[\"k\"][1]: found a string, expected a number";
     assert_eq!(error.to_string(), text);
-    assert_eq!(json::to_json(&value, &of).unwrap_err(), error);
+
+    for (text, message) in [
+        (
+            r#"{"a":{"k":[1,"secret"]}}"#,
+            "a[\"k\"][1]: expected a number",
+        ),
+        (r#"{"b":"secret"}"#, "the type has no attribute \"b\""),
+    ] {
+        let error = json::from_bytes(text.as_bytes(), &of).unwrap_err();
+        assert_eq!(error.to_string(), message);
+    }
 }
 
 #[test]
@@ -252,6 +262,11 @@ fn json_is_read_leniently() {
         ("\"5\"", "\"number\"", "5"),
         ("1.50", "\"string\"", "\"1.50\""),
         ("true", "\"string\"", "\"true\""),
+        (
+            "{\"e\u{301}\":[\"o\u{308}\",\"a\",\"ö\"]}",
+            "[\"object\",{\"é\":[\"set\",\"string\"]}]",
+            "{\"é\":[\"a\",\"ö\"]}",
+        ),
         ("\"1\"", "\"bool\"", "true"),
         (
             "{\"b\":null}",
@@ -396,10 +411,10 @@ proptest! {
     #[test]
     fn known_values_come_back_from_json((kind, value) in typed()) {
         prop_assume!(value.is_wholly_known());
-        let text = json::to_json(&value, &kind).unwrap().to_string();
+        let text = pravo_model::json::to_json(&value, &kind).unwrap().to_string();
         let back = json::from_bytes(text.as_bytes(), &kind).unwrap();
         let encoded = msgpack::encode(&back, &kind).unwrap();
-        prop_assert_eq!(json::to_json(&back, &kind).unwrap().to_string(), text);
+        prop_assert_eq!(pravo_model::json::to_json(&back, &kind).unwrap().to_string(), text);
         prop_assert_eq!(msgpack::decode(&encoded, &kind).unwrap(), back);
     }
 

@@ -15,6 +15,7 @@ pub use plain::{from_plain, infer_type, to_plain};
 pub use typed::{from_json, to_json};
 pub use types::{type_from_json, type_to_json};
 
+use crate::{PathStep, Type};
 use std::fmt;
 
 /// The maximum nesting depth of a stored value. JSON parsers stop at 128, and a record adds a few
@@ -34,34 +35,82 @@ pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
 /// path and the reason, never the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
-    path: Vec<String>,
-    problem: String,
+    /// The path to the value, innermost step first.
+    pub reversed_path: Vec<PathStep>,
+    /// What is wrong with the value.
+    pub problem: Problem,
+}
+
+/// What is wrong with a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Problem {
+    /// It does not have this type.
+    WrongType(Type),
+    /// It is an attribute that the type of its object lacks.
+    NotInSchema,
+    /// The rest of a sentence about it, such as "is not known".
+    Other(String),
 }
 
 impl Error {
     /// Creates an error about the value itself, such as "is not known".
     pub fn new(problem: impl Into<String>) -> Self {
-        Self {
-            path: Vec::new(),
-            problem: problem.into(),
-        }
+        Problem::Other(problem.into()).into()
     }
 
-    /// Prepends `name` to the path of the error.
+    /// Prepends the attribute `name` to the path of the error.
     #[must_use]
-    pub fn below(mut self, name: &str) -> Self {
-        self.path.push(name.to_owned());
+    pub fn below(self, name: &str) -> Self {
+        self.inside(PathStep::Attribute(name.to_owned()))
+    }
+
+    fn inside(mut self, step: PathStep) -> Self {
+        self.reversed_path.push(step);
         self
+    }
+}
+
+impl From<Problem> for Error {
+    fn from(problem: Problem) -> Self {
+        Self {
+            reversed_path: Vec::new(),
+            problem,
+        }
     }
 }
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.path.is_empty() {
+        if self.reversed_path.is_empty() {
             return write!(f, "the value {}", self.problem);
         }
-        let path: Vec<&str> = self.path.iter().rev().map(String::as_str).collect();
-        write!(f, "{} {}", path.join("."), self.problem)
+
+        let steps = self.reversed_path.iter().rev().map(|step| match step {
+            PathStep::Attribute(name) | PathStep::Key(name) => name.clone(),
+            PathStep::Index(index) => index.to_string(),
+        });
+        write!(f, "{} {}", Vec::from_iter(steps).join("."), self.problem)
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let wanted = match self {
+            Self::NotInSchema => return f.write_str("is not in the schema"),
+            Self::Other(text) => return f.write_str(text),
+            Self::WrongType(kind) => match kind {
+                Type::Bool => "a bool",
+                Type::Number => "a number",
+                Type::String => "a string",
+                Type::Dynamic => "a value with its type",
+                Type::List(_) => "a list",
+                Type::Set(_) => "a set",
+                Type::Map(_) => "a map",
+                Type::Object(..) => "an object",
+                Type::Tuple(_) => "a tuple of the right length",
+            },
+        };
+        write!(f, "is not {wanted}")
     }
 }
 

@@ -36,12 +36,3 @@ pub use request::{
 
 /// The schema and capabilities of a plugin.
 pub use pravo_proto::schema::{Capabilities, Offer, SchemaError};
-
-/// Values in the JSON form that records hold, and their one form under a type.
-pub mod value {
-    pub use pravo_proto::ValueError;
-    pub use pravo_proto::json::{from_bytes, from_json, strip, to_json};
-    pub use pravo_proto::normal::text as normal_text;
-    pub use pravo_proto::types::{from_json as type_from_json, of_value, to_json as type_to_json};
-    pub use pravo_proto::value::canonical;
-}

@@ -101,7 +101,7 @@ fn write(rule: &Rule, object: Data, kind: &Type) -> Option<DynamicValue> {
         Some("garbage") => bytes(vec![0x81, 0xa1], Vec::new()),
         Some("null") => value::to_wire(&Data::Null, kind).ok(),
         _ if rule.json => {
-            let text = json::to_json(&object, kind).expect("the object has its type");
+            let text = pravo_model::json::to_json(&object, kind).expect("the object has its type");
             bytes(Vec::new(), text.to_string().into_bytes())
         }
         _ => value::to_wire(&object, kind).ok(),

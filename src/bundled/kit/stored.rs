@@ -18,7 +18,7 @@ pub fn read(shape: &Shape, record: &[u8]) -> Result<Object, Faults> {
         )
     })?;
     json::strip(&mut value, &shape.object);
-    let data = json::from_json(&value, &shape.object).map_err(|error| {
+    let data = json::from_json(value, &shape.object).map_err(|error| {
         let fault = Fault::error(
             "The recorded state does not match its type",
             format!(

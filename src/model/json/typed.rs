@@ -4,8 +4,8 @@
 //! with all attributes; a value under a dynamic type is `{"value": …, "type": …}`, and so is a null
 //! whose type is known. Unknown values have no JSON form.
 
-use super::{Error, MAX_DEPTH, canonical, infer_type, type_from_json, type_to_json};
-use crate::{Data, Entries, Number, Type};
+use super::{Error, MAX_DEPTH, Problem, canonical, infer_type, type_from_json, type_to_json};
+use crate::{Data, Entries, Number, PathStep, Type};
 use serde_json::{Map, Value, json};
 
 /// Returns the JSON form of a value of a type. Sets are sorted, so that equal sets have equal
@@ -49,7 +49,7 @@ fn encode(data: &Data, kind: &Type, levels: usize) -> Result<Value, Error> {
         }
         (Data::Map(entries), Type::Object(kinds, _)) => {
             if let Some(name) = entries.keys().find(|name| !kinds.contains_key(*name)) {
-                return Err(Error::new("is not in the schema").below(name));
+                return Err(Error::from(Problem::NotInSchema).below(name));
             }
             let entries = kinds.iter().map(|(name, kind)| {
                 let value = entries.get(name).unwrap_or(&Data::Null);
@@ -81,7 +81,7 @@ fn encode_items<'a>(
     let items = items.into_iter().zip(kinds).enumerate();
     items
         .map(|(at, (item, kind))| {
-            encode(item, kind, levels).map_err(|error| error.below(&at.to_string()))
+            encode(item, kind, levels).map_err(|error| error.inside(PathStep::Index(at)))
         })
         .collect()
 }
@@ -126,18 +126,19 @@ fn decode(value: &Value, kind: &Type, levels: usize) -> Result<Data, Error> {
             let entries = entries.iter();
             decode_entries(
                 entries.map(|(name, value)| (name, value, inner.as_ref())),
+                PathStep::Key,
                 levels,
             )
         }
         (Value::Object(entries), Type::Object(kinds, _)) => {
             if let Some(name) = entries.keys().find(|name| !kinds.contains_key(*name)) {
-                return Err(Error::new("is not in the schema").below(name));
+                return Err(Error::from(Problem::NotInSchema).below(name));
             }
             let entries = kinds.iter().map(|(name, kind)| {
                 let value = entries.get(name).unwrap_or(&Value::Null);
                 (name, value, kind)
             });
-            decode_entries(entries, levels)
+            decode_entries(entries, PathStep::Attribute, levels)
         }
         (_, kind) => Err(unfit(kind)),
     }
@@ -163,7 +164,7 @@ fn decode_scalar(value: &Value, kind: &Type) -> Option<Data> {
 fn decode_dynamic(value: &Value, levels: usize) -> Result<Data, Error> {
     let parts = (value.get("type"), value.get("value"));
     let (Some(kind), Some(value)) = parts else {
-        return Err(Error::new("is not a value with its type"));
+        return Err(unfit(&Type::Dynamic));
     };
     let kind = type_from_json(kind)?;
     let value = decode(value, &kind, levels)?;
@@ -181,7 +182,7 @@ fn decode_items<'a>(
     let items = items.iter().zip(kinds).enumerate();
     let items: Result<Vec<Data>, Error> = items
         .map(|(at, (item, kind))| {
-            decode(item, kind, levels).map_err(|error| error.below(&at.to_string()))
+            decode(item, kind, levels).map_err(|error| error.inside(PathStep::Index(at)))
         })
         .collect();
     Ok(Data::List(items?))
@@ -189,11 +190,12 @@ fn decode_items<'a>(
 
 fn decode_entries<'a>(
     entries: impl Iterator<Item = (&'a String, &'a Value, &'a Type)>,
+    step: fn(String) -> PathStep,
     levels: usize,
 ) -> Result<Data, Error> {
     let entries: Result<Entries, Error> = entries
         .map(|(name, value, kind)| {
-            let value = decode(value, kind, levels).map_err(|error| error.below(name))?;
+            let value = decode(value, kind, levels).map_err(|it| it.inside(step(name.clone())))?;
             Ok((name, value))
         })
         .collect();
@@ -206,18 +208,7 @@ fn deeper(levels: usize) -> Result<usize, Error> {
 }
 
 fn unfit(kind: &Type) -> Error {
-    let wanted = match kind {
-        Type::Bool => "a bool",
-        Type::Number => "a number",
-        Type::String => "a string",
-        Type::Dynamic => "a value with its type",
-        Type::List(_) => "a list",
-        Type::Set(_) => "a set",
-        Type::Map(_) => "a map",
-        Type::Object(..) => "an object",
-        Type::Tuple(_) => "a tuple of the right length",
-    };
-    Error::new(format!("is not {wanted}"))
+    Problem::WrongType(kind.clone()).into()
 }
 
 /// Converts a number to JSON without losing digits.

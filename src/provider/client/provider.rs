@@ -198,6 +198,6 @@ fn identity_type(schema: &wire::ResourceIdentitySchema) -> Result<Type, pravo_pr
             let of = types::from_bytes(&attribute.r#type)?;
             Ok((attribute.name.clone(), of))
         })
-        .collect::<Result<_, _>>()?;
+        .collect::<Result<_, pravo_proto::ValueError>>()?;
     Ok(Type::Object(attributes, Vec::new()))
 }
