@@ -47,6 +47,8 @@ pub struct Conventions {
     pub always_reads_data: bool,
     /// True if an apply keeps an object whose replacement turns out needless once all is known.
     pub drops_needless_replacements: bool,
+    /// True if the summary of a plan tells apart the drift that leads to no change.
+    pub counts_harmless_drift: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -98,6 +100,7 @@ impl Conventions {
         hides_default_age: false,
         always_reads_data: false,
         drops_needless_replacements: true,
+        counts_harmless_drift: false,
         syntax: Syntax::Cue,
     };
 
@@ -129,6 +132,7 @@ impl Conventions {
         hides_default_age: true,
         always_reads_data: true,
         drops_needless_replacements: false,
+        counts_harmless_drift: true,
         syntax: Syntax::Terraform,
     };
 }

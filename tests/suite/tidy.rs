@@ -286,13 +286,8 @@ fn the_actors_and_the_renderers_never_ask_for_the_language() {
         r"\b(is_terraform|is_folder|as_terraform|as_cue|Syntax::(Cue|Terraform)|Conventions::[A-Z])",
     )
     .unwrap();
-    let watched = [
-        "actors",
-        "src/plan",
-        "src/render",
-        "src/cli/render",
-        "src/cli/report",
-    ];
+    let watched = ["actors", "src/plan", "src/render", "src/cli/report"];
+    assert!(watched.iter().all(|it| root().join(it).is_dir()));
 
     let mut faults = Vec::new();
     for path in files("rs") {
@@ -304,7 +299,11 @@ fn the_actors_and_the_renderers_never_ask_for_the_language() {
         }
         for (number, line) in text(&path).lines().enumerate() {
             // The format of plan files has a field of that name.
-            if question.is_match(line) && !line.contains("rename = ") {
+            let asks = question.is_match(line) && !line.contains("rename = ");
+            // Only texts depend on how a language writes its objects.
+            let asks_for_spelling =
+                path.starts_with(root().join("actors")) && line.contains("has_blocks");
+            if asks || asks_for_spelling {
                 faults.push(format!(
                     "{}:{}: {}",
                     path.display(),

@@ -89,7 +89,7 @@ pub(super) fn count(
             summary.within_refresh_age += 1;
         }
     }
-    if graph.conventions.syntax.has_blocks() && !summary.refresh_only {
+    if graph.conventions.counts_harmless_drift && !summary.refresh_only {
         summary.harmless_drift = summary.drifted.saturating_sub(drift_with_effects(changes));
     }
     if summary.refresh_only {

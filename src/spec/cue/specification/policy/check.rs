@@ -87,11 +87,11 @@ struct Checker<'a> {
 
 impl Checker<'_> {
     fn run(mut self) -> Findings {
-        while let Some((term, path_in_plan)) = self.open.pop().filter(|_| self.scopes.step()) {
-            if let Some(path_in_plan) = &path_in_plan {
-                self.unify(term, path_in_plan);
+        while let Some((term, path)) = self.open.pop().filter(|_| self.scopes.step()) {
+            if let Some(path) = &path {
+                self.unify(term, path);
             }
-            self.descend(term, path_in_plan);
+            self.descend(term, path);
         }
         if !self.scopes.step() {
             return Findings::error("it is too large to be checked; split it into several");
@@ -113,11 +113,10 @@ impl Checker<'_> {
         }
     }
 
-    fn add(&mut self, term: Term, path_in_plan: Option<DocumentPath>) {
-        let path_in_plan =
-            path_in_plan.filter(|path_in_plan| !matches!(path_in_plan.kind, Type::Any));
-        if self.seen.insert((term, path_in_plan.clone())) {
-            self.open.push((term, path_in_plan));
+    fn add(&mut self, term: Term, path: Option<DocumentPath>) {
+        let path = path.filter(|path| !matches!(path.kind, Type::Any));
+        if self.seen.insert((term, path.clone())) {
+            self.open.push((term, path));
         }
     }
 
@@ -126,15 +125,15 @@ impl Checker<'_> {
     }
 
     /// Checks an expression against the document path that it is unified with.
-    fn unify(&mut self, term: Term, path_in_plan: &DocumentPath) {
-        let is_minimum = path_in_plan.path == "approvals.min";
+    fn unify(&mut self, term: Term, path: &DocumentPath) {
+        let is_minimum = path.text == "approvals.min";
         let found = match self.scopes.tree.expr(term.expr) {
             Expr::Ident(_) | Expr::Selector(..) | Expr::Index(..) => {
                 let meanings = self.scopes.meanings(term);
                 self.has_minimum |= is_minimum && meanings.is_empty();
                 for meaning in meanings {
                     match meaning {
-                        Meaning::Term(value) => self.add(value, Some(path_in_plan.clone())),
+                        Meaning::Term(value) => self.add(value, Some(path.clone())),
                         Meaning::DocumentPath(_) => self.has_minimum |= is_minimum,
                     }
                 }
@@ -144,17 +143,17 @@ impl Checker<'_> {
             Expr::Unary(Op::Multiply, _) => return,
             Expr::Unary(op, operand) => {
                 let operand = self.scopes.meanings(term.with(operand));
-                return self.compare(path_in_plan, op, &operand);
+                return self.compare(path, op, &operand);
             }
             Expr::Struct { decls, .. } if self.has_fields(decls) => "a struct",
             Expr::List { .. } => "a list",
             Expr::Literal(LitKind::Float, _) if is_minimum => return,
             _ => {
                 self.has_minimum |= is_minimum;
-                return self.compare(path_in_plan, Op::Equal, &[Meaning::Term(term)]);
+                return self.compare(path, Op::Equal, &[Meaning::Term(term)]);
             }
         };
-        self.expect(path_in_plan, found);
+        self.expect(path, found);
     }
 
     /// Returns true if a struct has regular fields, other than the mark of an unknown value.
@@ -169,34 +168,27 @@ impl Checker<'_> {
         })
     }
 
-    fn expect(&mut self, path_in_plan: &DocumentPath, found: &str) {
-        let wanted = path_in_plan.kind.words();
-        if path_in_plan.path == "approvals" && found != wanted {
-            self.report(&path_in_plan.path, DEMAND);
-        } else if found != wanted
-            && !path_in_plan.path.is_empty()
-            && !matches!(path_in_plan.kind, Type::Any)
-        {
-            self.report(&path_in_plan.path, &format!("it is {wanted}, not {found}"));
+    fn expect(&mut self, path: &DocumentPath, found: &str) {
+        let wanted = path.kind.words();
+        if path.text == "approvals" && found != wanted {
+            self.report(&path.text, DEMAND);
+        } else if found != wanted && !path.text.is_empty() && !matches!(path.kind, Type::Any) {
+            self.report(&path.text, &format!("it is {wanted}, not {found}"));
         }
     }
 
     /// Checks the literals that a value of the plan is compared with.
-    fn compare(&mut self, path_in_plan: &DocumentPath, op: Op, others: &[Meaning]) {
+    fn compare(&mut self, path: &DocumentPath, op: Op, others: &[Meaning]) {
         for other in others {
             let Meaning::Term(term) = other else { continue };
             match self.scopes.tree.expr(term.expr) {
-                Expr::Literal(LitKind::True | LitKind::False, _) => {
-                    self.expect(path_in_plan, "a bool")
-                }
-                Expr::Literal(LitKind::Int | LitKind::Float, _) => {
-                    self.expect(path_in_plan, "a number")
-                }
-                Expr::Literal(LitKind::String, _) => self.expect(path_in_plan, "a string"),
+                Expr::Literal(LitKind::True | LitKind::False, _) => self.expect(path, "a bool"),
+                Expr::Literal(LitKind::Int | LitKind::Float, _) => self.expect(path, "a number"),
+                Expr::Literal(LitKind::String, _) => self.expect(path, "a string"),
                 _ => {}
             }
         }
-        let Type::Word(words) = path_in_plan.kind else {
+        let Type::Word(words) = path.kind else {
             return;
         };
         for text in self.scopes.strings(others) {
@@ -204,33 +196,32 @@ impl Checker<'_> {
                 Op::Equal | Op::NotEqual if !words.contains(&text.as_str()) => "it is never",
                 Op::Match | Op::NotMatch if matches_none(&text, words) => "it never matches",
                 _ => {
-                    self.with_known_word.insert(path_in_plan.path.clone());
+                    self.with_known_word.insert(path.text.clone());
                     continue;
                 }
             };
             let all = Vec::from_iter(words.iter().map(|word| format!("{word:?}"))).join(", ");
             let problem = format!("{problem} {text:?}; it is one of {all}");
-            self.unknown_words
-                .push((path_in_plan.path.clone(), problem));
+            self.unknown_words.push((path.text.clone(), problem));
         }
     }
 
     /// Checks both sides of a comparison against each other.
     fn compare_both(&mut self, left: &[Meaning], op: Op, right: &[Meaning]) {
         for (one, other) in [(left, right), (right, left)] {
-            if let Some(path_in_plan) = sole_path(one) {
-                self.compare(path_in_plan, op, other);
+            if let Some(path) = sole_path(one) {
+                self.compare(path, op, other);
             }
         }
     }
 
     /// Checks the parts of an expression.
-    fn descend(&mut self, term: Term, path_in_plan: Option<DocumentPath>) {
+    fn descend(&mut self, term: Term, path: Option<DocumentPath>) {
         let tree = self.scopes.tree;
         match tree.expr(term.expr) {
-            Expr::Struct { decls, .. } => self.members(term, decls, path_in_plan),
+            Expr::Struct { decls, .. } => self.members(term, decls, path),
             Expr::List { items, .. } => {
-                let element = path_in_plan.as_ref().and_then(DocumentPath::element);
+                let element = path.as_ref().and_then(DocumentPath::element);
                 for item in tree.list(items) {
                     self.add(term.with(*item), element.clone());
                 }
@@ -244,22 +235,22 @@ impl Checker<'_> {
                 for operand in operands {
                     self.add(operand, None);
                 }
-                self.add(inside.with(body), path_in_plan.clone());
+                self.add(inside.with(body), path.clone());
                 if let Some(orelse) = tree.else_part(orelse) {
-                    self.add(term.with(orelse.body), path_in_plan);
+                    self.add(term.with(orelse.body), path);
                 }
             }
             Expr::Ellipsis(Some(inner))
             | Expr::Paren(inner, _)
             | Expr::Unary(Op::Multiply, inner)
             | Expr::Open(inner, _)
-            | Expr::Optional(inner, _) => self.add(term.with(inner), path_in_plan),
-            Expr::Alias(alias) => self.add(term.with(alias.expr), path_in_plan),
+            | Expr::Optional(inner, _) => self.add(term.with(inner), path),
+            Expr::Alias(alias) => self.add(term.with(alias.expr), path),
             Expr::Unary(_, inner) | Expr::Slice { x: inner, .. } => {
                 self.add(term.with(inner), None);
             }
             Expr::Binary(op, left, right, _) => {
-                self.binary(op, term.with(left), term.with(right), path_in_plan);
+                self.binary(op, term.with(left), term.with(right), path);
             }
             Expr::Selector(base, label) => {
                 let name = self.scopes.name(label);
@@ -275,21 +266,19 @@ impl Checker<'_> {
                     self.add(term.with(*part), None);
                 }
             }
-            Expr::Call { fun, args, .. } => {
-                self.call(term.with(fun), tree.args(args), path_in_plan)
-            }
+            Expr::Call { fun, args, .. } => self.call(term.with(fun), tree.args(args), path),
             _ => {}
         }
     }
 
-    fn binary(&mut self, op: Op, left: Term, right: Term, path_in_plan: Option<DocumentPath>) {
-        let path_in_plan = path_in_plan.filter(|_| matches!(op, Op::And | Op::Or));
-        self.add(left, path_in_plan.clone());
-        self.add(right, path_in_plan);
+    fn binary(&mut self, op: Op, left: Term, right: Term, path: Option<DocumentPath>) {
+        let path = path.filter(|_| matches!(op, Op::And | Op::Or));
+        self.add(left, path.clone());
+        self.add(right, path);
         if op == Op::And {
             for (one, other) in [(left, right), (right, left)] {
-                if let Some(path_in_plan) = sole_path(&self.scopes.meanings(one)) {
-                    self.add(other, Some(path_in_plan.clone()));
+                if let Some(path) = sole_path(&self.scopes.meanings(one)) {
+                    self.add(other, Some(path.clone()));
                 }
             }
         } else if is_comparison(op) {
@@ -301,17 +290,17 @@ impl Checker<'_> {
     fn select(&mut self, base: Term, name: Option<String>) {
         self.add(base, None);
         let Some(name) = name else { return };
-        if let Some(path_in_plan) = sole_path(&self.scopes.meanings(base)) {
-            self.field(path_in_plan, &name);
+        if let Some(path) = sole_path(&self.scopes.meanings(base)) {
+            self.field(path, &name);
         }
     }
 
     /// Returns a field of a document path, and reports it if no plan has it.
-    fn field(&mut self, path_in_plan: &DocumentPath, name: &str) -> Option<DocumentPath> {
-        if let Some(problem) = unknown_field(path_in_plan, name) {
+    fn field(&mut self, path: &DocumentPath, name: &str) -> Option<DocumentPath> {
+        if let Some(problem) = unknown_field(path, name) {
             self.mistakes.insert(problem);
         }
-        path_in_plan.field(name)
+        path.field(name)
     }
 
     /// Returns true if a field that no plan has can still affect the outcome: it computes
@@ -352,13 +341,13 @@ impl Checker<'_> {
         false
     }
 
-    fn call(&mut self, function: Term, arguments: &[ExprId], path_in_plan: Option<DocumentPath>) {
+    fn call(&mut self, function: Term, arguments: &[ExprId], path: Option<DocumentPath>) {
         let name = match self.scopes.tree.expr(function.expr) {
             Expr::Selector(_, name) => self.scopes.name(name),
             _ => self.scopes.name(function.expr),
         };
         let arguments = Vec::from_iter(arguments.iter().map(|expr| function.with(*expr)));
-        let element = path_in_plan.as_ref().and_then(DocumentPath::element);
+        let element = path.as_ref().and_then(DocumentPath::element);
         let name = name.unwrap_or_default();
         let schemas = match (name.trim_start_matches('_'), &arguments[..]) {
             ("or" | "and", [list]) | ("matchN", [_, list]) => self.scopes.elements(*list),
@@ -376,7 +365,7 @@ impl Checker<'_> {
         };
         for schema in schemas {
             if let Meaning::Term(schema) = schema {
-                self.add(schema, path_in_plan.clone());
+                self.add(schema, path.clone());
             }
         }
         for argument in arguments {
@@ -384,17 +373,17 @@ impl Checker<'_> {
         }
     }
 
-    fn members(&mut self, outer: Term, decls: Decls, path_in_plan: Option<DocumentPath>) {
+    fn members(&mut self, outer: Term, decls: Decls, path: Option<DocumentPath>) {
         let (inside, tree) = (
-            self.scopes.inside(outer, decls, path_in_plan.as_ref()),
+            self.scopes.inside(outer, decls, path.as_ref()),
             self.scopes.tree,
         );
         for id in tree.decl_list(decls) {
             match tree.decl(*id) {
-                Decl::Field(field) => self.member(inside, &field, path_in_plan.as_ref()),
+                Decl::Field(field) => self.member(inside, &field, path.as_ref()),
                 Decl::Let { value, .. } => self.add(inside.with(value), None),
                 Decl::Embed(inner) | Decl::Comprehension(inner) => {
-                    self.add(inside.with(inner), path_in_plan.clone());
+                    self.add(inside.with(inner), path.clone());
                 }
                 _ => {}
             }
@@ -425,13 +414,13 @@ impl Checker<'_> {
         for name in names {
             let doubt = unknown_field(parent, &name).filter(|_| self.has_effect(&name, value));
             self.doubts.extend(doubt);
-            let path_in_plan = self.field(parent, &name);
-            let is_demand = path_in_plan.as_ref().is_some_and(DocumentPath::is_demand);
+            let path = self.field(parent, &name);
+            let is_demand = path.as_ref().is_some_and(DocumentPath::is_demand);
             if is_demand && field.constraint != Constraint::None {
                 self.marked_demand(&parent.path_of(&name), value);
             }
             self.asks |= is_demand;
-            self.add(value, path_in_plan);
+            self.add(value, path);
         }
     }
 
@@ -470,11 +459,11 @@ impl Checker<'_> {
 }
 
 /// Returns the problem with a field that no plan has at this path.
-fn unknown_field(path_in_plan: &DocumentPath, name: &str) -> Option<String> {
-    if path_in_plan.field(name).is_some() || name == "$unknown" {
+fn unknown_field(path: &DocumentPath, name: &str) -> Option<String> {
+    if path.field(name).is_some() || name == "$unknown" {
         return None;
     }
-    let names = path_in_plan.names()?;
+    let names = path.names()?;
     let advice = match nearest(name, names.iter().copied()) {
         Some(meant) => format!("did you mean {meant}?"),
         None => format!(
@@ -482,8 +471,8 @@ fn unknown_field(path_in_plan: &DocumentPath, name: &str) -> Option<String> {
             names.join(", ")
         ),
     };
-    let path = path_in_plan.path_of(name);
-    Some(format!("{path}: no plan has this field ({advice})"))
+    let field = path.path_of(name);
+    Some(format!("{field}: no plan has this field ({advice})"))
 }
 
 /// Returns true for the operators that compare two values.

@@ -172,13 +172,13 @@ impl Type {
 /// A path in the document, such as `changes[].action`.
 #[derive(Clone, Debug)]
 pub(super) struct DocumentPath {
-    pub(super) path: String,
+    pub(super) text: String,
     pub(super) kind: &'static Type,
 }
 
 impl PartialEq for DocumentPath {
     fn eq(&self, other: &Self) -> bool {
-        self.path == other.path
+        self.text == other.text
     }
 }
 
@@ -186,7 +186,7 @@ impl Eq for DocumentPath {}
 
 impl Hash for DocumentPath {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.path.hash(state);
+        self.text.hash(state);
     }
 }
 
@@ -194,7 +194,7 @@ impl DocumentPath {
     /// The whole document.
     pub(super) fn plan() -> Self {
         Self {
-            path: String::new(),
+            text: String::new(),
             kind: &PLAN,
         }
     }
@@ -209,7 +209,7 @@ impl DocumentPath {
 
     /// Returns the path that a field of it has or would have.
     pub(super) fn path_of(&self, name: &str) -> String {
-        let path = format!("{}.{name}", self.path);
+        let path = format!("{}.{name}", self.text);
         path.trim_start_matches('.').to_owned()
     }
 
@@ -219,8 +219,8 @@ impl DocumentPath {
             Type::Map(_) => self.element(),
             Type::Struct(fields) => {
                 let (_, kind) = fields.iter().find(|(known, _)| *known == name)?;
-                let path = self.path_of(name);
-                Some(Self { path, kind })
+                let text = self.path_of(name);
+                Some(Self { text, kind })
             }
             _ => None,
         }
@@ -231,12 +231,12 @@ impl DocumentPath {
         let (Type::List(kind) | Type::Map(kind)) = self.kind else {
             return None;
         };
-        let path = format!("{}[]", self.path);
-        Some(Self { path, kind })
+        let text = format!("{}[]", self.text);
+        Some(Self { text, kind })
     }
 
     /// Returns true for `approvals` and its fields.
     pub(super) fn is_demand(&self) -> bool {
-        self.path.starts_with("approvals")
+        self.text.starts_with("approvals")
     }
 }

@@ -40,7 +40,7 @@ pub(super) enum Meaning {
 /// Returns the document path that an expression stands for, if that is its only meaning.
 pub(super) fn sole_path(meanings: &[Meaning]) -> Option<&DocumentPath> {
     match meanings {
-        [Meaning::DocumentPath(path_in_plan)] => Some(path_in_plan),
+        [Meaning::DocumentPath(path)] => Some(path),
         _ => None,
     }
 }
@@ -95,18 +95,15 @@ impl<'a> Scopes<'a> {
     }
 
     fn enter(&mut self, outer: Term, index: usize, binder: Binder) -> Term {
-        let path_in_plan = match &binder {
-            Binder::Struct(_, path_in_plan) => path_in_plan.clone(),
+        let path = match &binder {
+            Binder::Struct(_, path) => path.clone(),
             Binder::Clause(_) => None,
         };
-        let scope = *self
-            .known
-            .entry((outer, index, path_in_plan))
-            .or_insert_with(|| {
-                let parent = Some(outer.scope);
-                self.all.push(Scope { parent, binder });
-                self.all.len() - 1
-            });
+        let scope = *self.known.entry((outer, index, path)).or_insert_with(|| {
+            let parent = Some(outer.scope);
+            self.all.push(Scope { parent, binder });
+            self.all.len() - 1
+        });
         Term { scope, ..outer }
     }
 
@@ -115,9 +112,9 @@ impl<'a> Scopes<'a> {
         &mut self,
         outer: Term,
         decls: Decls,
-        path_in_plan: Option<&DocumentPath>,
+        path: Option<&DocumentPath>,
     ) -> Term {
-        self.enter(outer, 0, Binder::Struct(decls, path_in_plan.cloned()))
+        self.enter(outer, 0, Binder::Struct(decls, path.cloned()))
     }
 
     /// Returns the operands of the clauses of a comprehension, and the scope of its body.
@@ -245,8 +242,8 @@ impl<'a> Scopes<'a> {
                 scope: parent,
             };
             match self.all[scope].binder.clone() {
-                Binder::Struct(decls, path_in_plan) => {
-                    let found = self.declared(Term { scope, ..from }, decls, path_in_plan, name);
+                Binder::Struct(decls, path) => {
+                    let found = self.declared(Term { scope, ..from }, decls, path, name);
                     if found.is_some() {
                         return found;
                     }
@@ -278,7 +275,7 @@ impl<'a> Scopes<'a> {
         &self,
         inside: Term,
         decls: Decls,
-        path_in_plan: Option<DocumentPath>,
+        path: Option<DocumentPath>,
         name: Name,
     ) -> Option<Vec<Meaning>> {
         let mut found = Vec::new();
@@ -289,14 +286,12 @@ impl<'a> Scopes<'a> {
                 } if own.name == name => found.push(Meaning::Term(inside.with(value))),
                 Decl::Field(field) if self.is_called(&field, name) => {
                     let label = self.label(&field);
-                    let of_plan = path_in_plan.as_ref().filter(|_| !self.is_helper(label));
+                    let of_plan = path.as_ref().filter(|_| !self.is_helper(label));
                     found.push(match of_plan {
-                        Some(path_in_plan) => {
-                            match self.name(label).and_then(|own| path_in_plan.field(&own)) {
-                                Some(own) => Meaning::DocumentPath(own),
-                                None => return Some(Vec::new()),
-                            }
-                        }
+                        Some(path) => match self.name(label).and_then(|own| path.field(&own)) {
+                            Some(own) => Meaning::DocumentPath(own),
+                            None => return Some(Vec::new()),
+                        },
                         None => Meaning::Term(inside.with(field.value)),
                     });
                 }
@@ -320,8 +315,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(base)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::DocumentPath(path_in_plan) => {
-                    found.extend(path_in_plan.field(name).map(Meaning::DocumentPath));
+                Meaning::DocumentPath(path) => {
+                    found.extend(path.field(name).map(Meaning::DocumentPath));
                     continue;
                 }
             };
@@ -345,8 +340,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(list)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::DocumentPath(path_in_plan) => {
-                    found.extend(path_in_plan.element().map(Meaning::DocumentPath));
+                Meaning::DocumentPath(path) => {
+                    found.extend(path.element().map(Meaning::DocumentPath));
                     continue;
                 }
             };
