@@ -177,9 +177,8 @@ fn text(value: &Any) -> Option<String> {
         | Tag::NumericString
         | Tag::TeletexString => Some(String::from_utf8_lossy(bytes).into_owned()),
         Tag::BmpString => {
-            let units = bytes
-                .chunks_exact(2)
-                .map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
+            let (pairs, _) = bytes.as_chunks();
+            let units = pairs.iter().copied().map(u16::from_be_bytes);
             Some(String::from_utf16_lossy(&units.collect::<Vec<_>>()))
         }
         _ => None,

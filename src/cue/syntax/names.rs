@@ -117,15 +117,15 @@ fn spread(hash: u32) -> u64 {
 /// must be fast.
 fn hash(bytes: &[u8]) -> u32 {
     let mut h: u64 = 0xcbf2_9ce4_8422_2325 ^ bytes.len() as u64;
-    let mut chunks = bytes.chunks_exact(8);
-    for c in &mut chunks {
-        let word = u64::from_le_bytes([c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7]]);
+    let (chunks, remainder) = bytes.as_chunks();
+    for chunk in chunks {
+        let word = u64::from_le_bytes(*chunk);
         h = (h ^ word)
             .wrapping_mul(0x9e37_79b9_7f4a_7c15)
             .rotate_left(29);
     }
     let mut last = 0u64;
-    for (i, b) in chunks.remainder().iter().enumerate() {
+    for (i, b) in remainder.iter().enumerate() {
         last |= u64::from(*b) << (8 * i);
     }
     h = (h ^ last).wrapping_mul(0x9e37_79b9_7f4a_7c15);

@@ -208,7 +208,7 @@ fn without_repeated_sso_settings(text: &str) -> String {
 /// or one that is not UTF-8. Returns `None` for any other.
 fn decoded(bytes: &[u8]) -> Option<String> {
     let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units = rest.chunks_exact(2).map(|pair| unit([pair[0], pair[1]]));
+        let units = rest.as_chunks().0.iter().copied().map(unit);
         String::from_utf16_lossy(&units.collect::<Vec<_>>())
     };
     match bytes {

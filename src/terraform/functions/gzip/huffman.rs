@@ -35,7 +35,7 @@ impl Code {
             let pairs = levels
                 .last()
                 .into_iter()
-                .flat_map(|below| below.chunks_exact(2));
+                .flat_map(|below| below.as_chunks::<2>().0);
             let mut items = Vec::from_iter(pairs.map(|pair| (pair[0].0 + pair[1].0, false)));
             items.extend(symbols.iter().map(|it| (counts[*it], true)));
             items.sort_unstable();
