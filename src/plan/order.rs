@@ -11,6 +11,7 @@
 pub(crate) mod edges;
 mod groups;
 mod outages;
+mod renewals;
 mod steps;
 mod successors;
 mod transitive;

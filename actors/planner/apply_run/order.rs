@@ -7,6 +7,7 @@ use pravo_model::Address;
 use pravo_plan::Action;
 use pravo_plan::order::{Graph, StepKind, StepOrder, Task, apply_order};
 use pravo_store::Records;
+use std::collections::HashSet;
 
 /// The lists of a [`Task`] that neither its change nor its record has ready.
 #[derive(Default)]
@@ -29,7 +30,10 @@ impl ApplyRun<'_> {
 
         let destroys = tasks.iter().any(|task| task.step_kind.ends());
         let used = records.values().filter(|_| destroys);
-        let recorded = Graph::new(used.map(|it| (it.addr.clone(), it.all_dependencies())));
+        let mut lists =
+            Vec::from_iter(used.map(|it| (&it.addr, Vec::from_iter(it.all_dependencies()))));
+        self.add_unrecorded(&mut lists, records);
+        let recorded = Graph::new(lists.into_iter().map(|(it, used)| (it.clone(), used)));
 
         apply_order(&tasks, &self.context.graph.graph, &recorded).map_err(|cycle| {
             let names = self.context.graph.spelling.all(&cycle);
@@ -38,6 +42,28 @@ impl ApplyRun<'_> {
                 names.join(", ")
             ))
         })
+    }
+
+    /// Adds the declared dependencies of the nodes that records name, and that have no record. An
+    /// apply that stops halfway through a replacement leaves such a gap between its neighbours.
+    fn add_unrecorded<'a>(
+        &'a self,
+        lists: &mut Vec<(&'a Address, Vec<&'a Address>)>,
+        records: &Records,
+    ) {
+        let graph = &self.context.graph;
+        let mut open = Vec::from_iter(lists.iter().flat_map(|(_, used)| used).copied());
+        let mut added = HashSet::new();
+        while let Some(address) = open.pop() {
+            if !records.contains_key(address)
+                && let Some(index) = graph.index(address)
+                && added.insert(address)
+            {
+                let declared = Vec::from_iter(graph.nodes[index].dependencies.iter());
+                open.extend(&declared);
+                lists.push((address, declared));
+            }
+        }
     }
 
     fn edges_of(&self, target: &ApplyTarget) -> Edges {

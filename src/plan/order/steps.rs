@@ -3,7 +3,7 @@
 use super::groups::{Barrier, barriers};
 use super::outages::{self, Outage};
 use super::transitive::through;
-use super::{Edges, Graph, closure, components, sorted};
+use super::{Edges, Graph, closure, components, renewals, sorted};
 use pravo_model::Address;
 use std::collections::HashMap;
 
@@ -107,6 +107,8 @@ impl StepOrder {
 /// dropped first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OrderingReason {
+    /// The destroyed object has a successor, which the other one is to use.
+    InUse,
     /// The replacement of a destroyed object reads the other one. If that fails, the old object
     /// still exists.
     Care,
@@ -139,8 +141,8 @@ pub(super) struct Edge {
 /// - An object is created or updated after everything that it reads.
 /// - An object is destroyed after its recorded dependents are destroyed or have stopped using it. A
 ///   dependent that is updated in place and keeps using it waits for its replacement.
-/// - With `create_before_destroy`, the new object is created, then dependents are updated, and then
-///   the old object is destroyed.
+/// - With `create_before_destroy`, the new object is created, then all below it is created,
+///   updated or read, and then the old object is destroyed.
 /// - If the rules above allow it, an object is destroyed before its dependencies are updated, and
 ///   after everything that its replacement waits for.
 /// - If they allow it, an object is also destroyed before its successor is created, and before a
@@ -170,10 +172,12 @@ pub fn apply_order(
     let barriers = barriers(tasks, &task_of, recorded, count);
     edges.extend(barriers.iter().flat_map(Barrier::edges));
     count += barriers.len();
+    count += renewals::add(tasks, estate, count, &mut edges);
 
     // Old and new edges together can form a cycle. Drop the weakest reason first, and only inside
     // the cycles, so that the rest of the apply keeps its order.
     for reason in [
+        OrderingReason::InUse,
         OrderingReason::Care,
         OrderingReason::Distant,
         OrderingReason::Same,

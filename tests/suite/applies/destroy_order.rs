@@ -91,3 +91,51 @@ fn a_replacement_waits_with_the_record_that_uses_its_object() {
         assert_eq!(estate.deeds()[..2], ["delete in-net1", "delete net1"]);
     }
 }
+
+/// Returns a resource that is replaced with `create_before_destroy` when its name changes.
+fn renewed(name: &str) -> String {
+    format!("server: T & {{name: {name:?}, $lifecycle: create_before_destroy: true}};")
+}
+
+#[test]
+fn an_old_object_stays_until_all_below_its_successor_is_made() {
+    let check = r#"check: T & {name: "check-" + server.name}"#;
+    for below in [
+        check.to_owned(),
+        format!("{check}; user: T & {{note: check.id}}"),
+    ] {
+        let mut estate = applied(&(renewed("old") + &below));
+        edit(&estate, &(renewed("new") + &below));
+
+        // The second apply finds no record of the check, which was destroyed first.
+        estate.rules = json!([{"call": "apply", "name": "check-new", "error": "not healthy"}]);
+        estate.fail();
+        estate.fail();
+        assert!(
+            !estate.deeds().contains(&"delete old".to_owned()),
+            "{below}"
+        );
+
+        estate.rules = json!([]);
+        estate.apply();
+        assert_eq!(estate.deeds().last().unwrap(), "delete old", "{below}");
+    }
+}
+
+#[test]
+fn a_user_goes_first_although_the_record_in_between_is_gone() {
+    let chain = |zone| {
+        format!(
+            "net: T; subnet: T & {{name: {zone:?}, note: net.id}}; host: T & {{note: subnet.id}}"
+        )
+    };
+    let mut estate = applied(&chain("one"));
+    edit(&estate, &chain("two"));
+    estate.rules = json!([{"call": "apply", "name": "two", "error": "full", "state": "null"}]);
+    estate.fail();
+    assert_eq!(estate.deeds(), ["delete one", "create two"]);
+
+    estate.rules = json!([{"call": "apply", "name": "host", "error": "busy"}]);
+    estate.ends(1, "destroy -auto-approve");
+    assert_eq!(estate.deeds(), ["delete host"]);
+}
