@@ -4,7 +4,7 @@
 
 use super::comparison::LOG_LIMIT_OF_MAIN;
 use super::foreign::{Author, Cause, Foreign, Item, Undo};
-use super::{Branch, Scope};
+use super::{Branch, EditScope, Scope};
 use crate::codes;
 use crate::run::RunError;
 use crate::trunk::job_order_error;
@@ -25,12 +25,9 @@ type Groups<'a> = BTreeMap<&'a Foreign, Vec<Item>>;
 impl Branch {
     /// Returns the warnings about all that a plan leaves alone, of which these are the nodes.
     pub(crate) fn warnings(&self, nodes: &BTreeMap<Address, Foreign>) -> Vec<String> {
-        let Scope::Merged(scope) = &self.scope else {
-            let names = self.spelling.few(nodes.keys(), MAX_NAMED);
-            let warning = (!nodes.is_empty()).then(|| {
-                format!("left as they are, because others have changed them and this branch has not: {names}")
-            });
-            return warning.into_iter().collect();
+        let scope = match &self.scope {
+            Scope::Edits(scope) => return self.warnings_of_edits(scope, nodes),
+            Scope::Merged(scope) => scope,
         };
 
         let mut groups = groups_of(nodes.iter());
@@ -45,6 +42,29 @@ impl Branch {
                 "taken for work of this checkout, because none of the last {LOG_LIMIT_OF_MAIN} \
                  transactions has changed or removed them: {}",
                 self.list(&scope.beyond_log)
+            ));
+        }
+        warnings
+    }
+
+    fn warnings_of_edits(
+        &self,
+        scope: &EditScope,
+        nodes: &BTreeMap<Address, Foreign>,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !nodes.is_empty() {
+            warnings.push(format!(
+                "left as they are, because others have changed them and this branch has not: {}",
+                self.spelling.few(nodes.keys(), MAX_NAMED)
+            ));
+        }
+        if !scope.unread.is_empty() {
+            warnings.push(format!(
+                "not read again, although this branch may change their built or linked files, \
+                 because others may have changed those too: {}; a plan of main finds such a \
+                 change after the merge",
+                self.spelling.few(&scope.unread, MAX_NAMED)
             ));
         }
         warnings

@@ -65,6 +65,9 @@ pub(super) struct NodeSummary {
     pub(super) names_outdated_file: bool,
     /// True for a data source whose configuration has a path in the checkout.
     pub(super) may_read_files: bool,
+    /// In a branch, true for a data source whose files may differ from those that it has read,
+    /// although git shows no edit at their path. They may be built, linked or downloaded.
+    pub(super) may_read_other_files: bool,
     /// In a base, the name of an outside value that may explain why its arguments differ from the
     /// record.
     pub(super) outside_value: Option<String>,
@@ -230,6 +233,10 @@ impl NodeSummary {
         let paths = files.paths_in(&description.config);
         let is_data = decl.mode == Mode::Data;
 
+        let may_read_other_files = is_data
+            && matches!(role, ConfigRole::Branch)
+            && paths.iter().any(|it| files.may_edit_unseen(it));
+
         let (mut outside_value, mut unrecorded) = (None, None);
         if let (ConfigRole::Base(outside), Some(record)) = (role, record) {
             let recorded = ConfigDigests::of(record).arguments;
@@ -257,6 +264,7 @@ impl NodeSummary {
             names_edited_file: paths.iter().any(|it| files.is_edited(it)),
             names_outdated_file: is_data && paths.iter().any(|it| files.is_outdated(it)),
             may_read_files: is_data && paths.iter().any(|it| it.exists()),
+            may_read_other_files,
             outside_value,
             unrecorded,
         }

@@ -3,7 +3,7 @@
 use super::commit_config::BaseConfig;
 use super::comparison::{Case, Comparison, Texts};
 use super::owner::{Owner, Position, Writer};
-use super::writers::History;
+use super::writers::{History, LastWrite};
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
@@ -52,8 +52,10 @@ pub(crate) struct EditScope {
     base: CommitConfig,
     /// The nodes and records that it edits.
     pub(crate) edited: BTreeSet<Address>,
-    /// Those, and all that depend on them.
+    /// Those, the data sources whose files it may edit unseen, and all that depend on them.
     pub(crate) reached: BTreeSet<Address>,
+    /// The data sources that are left out of those, because others may have changed their files.
+    pub(super) unread: Vec<Address>,
     /// The nodes whose records are known to match the branch or its base, or to be its own work.
     pub(super) proven: BTreeSet<Address>,
     /// The policies that it was the last to write, or whose changes its base has left undone.
@@ -186,7 +188,16 @@ impl BranchComparison {
             .ask_transactions(recorded.state, &history, is_taken)
             .await;
         let edited = nodes_of(&comparison, &[Owner::Branch, Owner::Both]);
-        let reached = own.with_dependents(edited.iter().collect());
+
+        // Only a read shows if such files were edited. It must not take back those of others.
+        let readers = own.nodes.iter().filter(|(_, it)| it.may_read_other_files);
+        let readers = readers.map(|(it, _)| it).filter(|it| !edited.contains(*it));
+        let (read, unread): (Vec<_>, Vec<_>) = readers.partition(|it| {
+            let users = own.with_dependents(vec![it]);
+            origin.files.outdated.is_empty() && has_all_writes(&history, recorded.records, &users)
+        });
+        let unread = unread.into_iter().cloned().collect();
+        let reached = own.with_dependents(edited.iter().chain(read).collect());
 
         // The branch finishes the work of its base only where that is in its way.
         let mut needed = nodes_of(&comparison, &[Owner::Base]);
@@ -224,6 +235,7 @@ impl BranchComparison {
             base,
             edited: edited.clone(),
             reached,
+            unread,
             own_policies,
         };
         let branch = Branch {
@@ -408,4 +420,16 @@ fn proven(
         .chain(contained)
         .cloned()
         .collect()
+}
+
+/// Returns true if the last write to each of some resources is in the history of the branch. Their
+/// configurations can't show that, since those are made from the recorded answers.
+fn has_all_writes(history: &History, records: &Records, nodes: &BTreeSet<Address>) -> bool {
+    let written = nodes.iter().filter_map(|it| records.get(it));
+    let resources = written.filter(|it| it.mode == Mode::Managed);
+    let writes = Vec::from_iter(resources.map(|it| LastWrite::of_record(it)));
+
+    history.look_up(writes.iter());
+    let is_ours = |it| matches!(history.writer(it, None, None), Writer::Base | Writer::Own);
+    writes.iter().all(is_ours)
 }

@@ -3,6 +3,7 @@
 use pravo_model::Data;
 use pravo_provider::lock::{LOCK_FILE, TERRAFORM_LOCK_FILE};
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 /// A string with more bytes than this is never treated as a path.
@@ -20,6 +21,8 @@ pub struct ChangedFiles {
     pub edited: BTreeSet<PathBuf>,
     /// The files that have changed since on the branch that it started from.
     pub outdated: BTreeSet<PathBuf>,
+    /// The files and directories of the checkout that git does not have.
+    pub untracked: BTreeSet<PathBuf>,
     /// True if the branch edits any file from which a job may make values, such as an encrypted
     /// one.
     pub may_edit_values: bool,
@@ -34,6 +37,29 @@ impl ChangedFiles {
 
     pub(super) fn is_edited(&self, path: &Path) -> bool {
         has_any_at(&self.edited, path)
+    }
+
+    /// Returns true if the branch may have changed what is at a path, without editing it there. It
+    /// may be downloaded with a module, or be built from or linked to an edited file.
+    pub(super) fn may_edit_unseen(&self, path: &Path) -> bool {
+        let is_downloaded = path.iter().any(|it| it == ".terraform");
+        let is_built = || path.ancestors().any(|it| self.untracked.contains(it));
+        path.exists()
+            && (is_downloaded || !self.edited.is_empty() && (is_built() || self.has_link(path)))
+    }
+
+    /// Returns true if a link lies on the way to a path, or below it.
+    fn has_link(&self, path: &Path) -> bool {
+        let mut above = path.ancestors().take_while(|it| *it != self.top);
+        above.any(Path::is_symlink) || self.has_link_below(path)
+    }
+
+    fn has_link_below(&self, directory: &Path) -> bool {
+        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+        let mut tracked = entries
+            .map(|it| it.path())
+            .filter(|it| !self.untracked.contains(it));
+        tracked.any(|it| it.is_symlink() || !it.ends_with(".git") && self.has_link_below(&it))
     }
 
     pub(super) fn is_outdated(&self, path: &Path) -> bool {

@@ -67,6 +67,7 @@ fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Res
             .is_shallow()
             .map_err(|it| format!("-skip-unmerged: {it}"))?,
         files: ChangedFiles {
+            untracked: BTreeSet::new(),
             top: top.to_owned(),
             root: context.root.clone(),
             edited: BTreeSet::new(),

@@ -68,7 +68,10 @@ impl MergeBase {
         let edited = git.changed_files(&[&commit])?;
         let may_have_values =
             |name: &String| !is_source(Path::new(name)) || name.contains(".tfvars");
+        let snapshot = super::Snapshots::default().of(&git, &commit);
+        let snapshot = snapshot.map_err(|it| format!("{it}; plan without -base"))?;
         let files = ChangedFiles {
+            untracked: snapshot.untracked().cloned().collect(),
             may_edit_values: edited.iter().any(may_have_values),
             edited: other_files(edited),
             outdated: other_files(git.changed_files(&[&commit, &other])?),
@@ -76,9 +79,8 @@ impl MergeBase {
             root: root.to_owned(),
         };
 
-        let snapshot = super::Snapshots::default().of(&git, &commit);
         Ok(Self {
-            snapshot: snapshot.map_err(|it| format!("{it}; plan without -base"))?,
+            snapshot,
             current_branch: git.current_branch(),
             tip: other.clone(),
             origin: BranchOrigin {

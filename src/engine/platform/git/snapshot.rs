@@ -209,6 +209,11 @@ impl Snapshot {
         place
     }
 
+    /// Returns the files and directories of the checkout that git does not have.
+    pub(crate) fn untracked(&self) -> impl Iterator<Item = &PathBuf> {
+        self.untracked.iter()
+    }
+
     /// Returns true if a file is the checkout's own here too, so that no edit of it shows.
     pub(crate) fn shares(&self, path: &Path) -> bool {
         path.ancestors().any(|it| self.untracked.contains(it))
