@@ -243,13 +243,28 @@ fn json_strings(text: &str) -> Vec<String> {
 /// Returns a secret as it is, and as JSON, URLs and base64 encode it.
 fn encodings(secret: &str) -> Vec<String> {
     let json = serde_json::Value::from(secret).to_string();
-    let forms = [secret, &json[1..json.len() - 1], &in_address(secret)];
+    let json = &json[1..json.len() - 1];
+    let address = in_address(secret);
+    let forms = [
+        secret,
+        json,
+        &in_json_of_go(json),
+        &address,
+        &address.replace("%20", "+"),
+    ];
     let mut forms: Vec<String> = forms.iter().map(|form| form.trim().to_owned()).collect();
     if secret.len() >= LONG {
         forms.push(STANDARD.encode(secret));
     }
     forms.retain(|form| !form.is_empty());
     forms
+}
+
+/// Adds the escapes with which Go, and so nearly every provider, makes JSON safe for HTML.
+fn in_json_of_go(json: &str) -> String {
+    let escapes = [('&', "\\u0026"), ('<', "\\u003c"), ('>', "\\u003e")];
+    let escape = |text: String, (character, code)| text.replace(character, code);
+    escapes.into_iter().fold(json.to_owned(), escape)
 }
 
 fn in_attributes(attributes: &[Attribute]) -> bool {

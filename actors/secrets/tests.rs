@@ -32,7 +32,10 @@ fn known() -> Secrets {
         ("pin", "42".into()),
         (
             "users",
-            Data::List(vec![map(&[("token", "line one\nline two".into())])]),
+            Data::List(vec![
+                map(&[("token", "line one\nline two".into())]),
+                map(&[("token", "<a&b>".into())]),
+            ]),
         ),
     ]);
     let mut secrets = Secrets::default();
@@ -53,6 +56,8 @@ fn secrets_are_masked_in_each_form_and_nothing_else_is() {
             "postgres://u:p%40ss%20%22word%22@host",
             "postgres://u:(sensitive)@host",
         ),
+        ("?p=p%40ss+%22word%22&q", "?p=(sensitive)&q"),
+        (r#"{"t":"\u003ca\u0026b\u003e"}"#, r#"{"t":"(sensitive)"}"#),
         ("bad token: line two", "bad token: (sensitive)"),
         ("the pin 42 of room 421", "the pin (sensitive) of room 421"),
         ("harmless is not found", "harmless is not found"),

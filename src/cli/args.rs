@@ -590,6 +590,13 @@ pub(crate) fn parse(
 
     refusal::missing_in_cue(&cli)?;
     refusal::unfit_for_json(&cli)?;
+
+    // The ID of a password is the password.
+    if let Command::Import(import) = &cli.command
+        && let Some(id) = line.words.iter_mut().rfind(|it| **it == import.id)
+    {
+        "ID".clone_into(id);
+    }
     Ok(ParsedCommand {
         cli,
         recorded: line.recorded(),

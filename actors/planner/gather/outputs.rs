@@ -75,8 +75,15 @@ async fn compare(
                 wanted.remove(output.address.as_str());
             }
         }
+
+        let mut changes = output_changes(&recorded, &wanted);
+        for output in graph.outputs.iter().filter(|it| it.sensitive) {
+            if let Some(change) = changes.get_mut(output.address.as_str()) {
+                change.sensitive = true;
+            }
+        }
         return Ok(Differences {
-            changes: output_changes(&recorded, &wanted),
+            changes,
             ..Differences::default()
         });
     }
