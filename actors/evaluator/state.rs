@@ -588,7 +588,9 @@ impl EvalState {
         let imported = self
             .record(index)
             .map(|record| record.extras.imported.clone());
-        if !decl.imports || matches!(imported, Some(None)) {
+        // Where only an apply or a command imports, any record is one that the user has accepted.
+        let is_confirmed = |id: &Option<String>| id.is_none() || graph.conventions.carries_writes;
+        if !decl.imports || imported.as_ref().is_some_and(is_confirmed) {
             return Ok(None);
         }
         let address = &decl.address;

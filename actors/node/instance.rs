@@ -108,6 +108,11 @@ async fn declared_for(
 
     let mut alike = alike_instances(context, record).await;
     if may_stand_in(record, &alike, by_key.is_some()) {
+        let conventions = context.graph.conventions;
+        let is_doubtful = by_key.as_ref().is_some_and(ProviderNow::is_known);
+        if is_doubtful && !conventions.substitutes_instances {
+            return Err(reconfigured(record, &alike[0], &context.graph.spelling));
+        }
         return Ok(alike.pop());
     }
 
@@ -161,6 +166,21 @@ fn ambiguous(record: &Record, other: &ProviderNow, spelling: &Spelling) -> RunEr
     ));
     error.with_advice(&format!(
         "call the instance that has the object {key} for one apply"
+    ))
+}
+
+/// Builds the error for a record whose instance points elsewhere now, as with the variables of
+/// another environment, while another instance points to its object.
+fn reconfigured(record: &Record, other: &ProviderNow, spelling: &Spelling) -> RunError {
+    let key = spelling.provider(&record.origin.provider_key);
+    let other = spelling.provider(&other.key);
+    let error = RunError::failed(format!(
+        "{}: its provider {key} has another configuration than it had, and {other} has the old one",
+        spelling.of(&record.addr),
+    ));
+    error.with_advice(&format!(
+        "check the variables and the workspace; to destroy the object through {other}, name that \
+         provider in its block for one apply"
     ))
 }
 

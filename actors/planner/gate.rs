@@ -181,8 +181,10 @@ impl DestroyGate {
 
         let is_twin = move |other: &&Record| {
             let typed = self.graph.type_of(record);
+            let is_undeclared = self.graph.index(&record.addr).is_none();
             same::has_same_provider_name(record, other)
-                && typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
+                && (typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
+                    || is_undeclared && same::is_duplicate(record, other))
         };
         candidates
             .into_iter()
@@ -267,10 +269,13 @@ fn index_alike(records: &RecordIndex) -> HashMap<Name, ByKey> {
         .filter(|record| record.mode == Mode::Managed)
         .collect();
 
-    // Only an import or a move gives an object a second record, so all other types are left out.
+    // An import or a move gives an object a second record. So does a restore, and one of the two is
+    // then undeclared. All other types are left out.
     let types: HashSet<&Name> = resources
         .iter()
         .filter(|record| same::is_imported(record) || !record.extras.moved_from.is_empty())
+        .copied()
+        .chain(records.undeclared().map(|stored| &stored.value))
         .map(|record| &record.origin.type_name)
         .collect();
 

@@ -67,7 +67,7 @@ use pravo_model::{
 use pravo_plan::{Change, Plan, Reason, Refresh};
 use pravo_store::RunningApply;
 use rustc_hash::FxHashMap;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 /// The rank of errors that belong to no declared node, which are reported last.
@@ -98,6 +98,8 @@ struct PlanRun<'a> {
     txn: TransactionId,
     /// The resources that `-replace` stands for in this plan.
     replaced: Vec<Address>,
+    /// The nodes that `-only` neither names nor needs, unless they use a deleted object.
+    unnamed: BTreeSet<Address>,
     /// Requested replacements, and moves.
     requests: FxHashMap<Address, Vec<Reason>>,
     /// The results of data sources, each with the hash of its configuration.
@@ -211,6 +213,7 @@ impl<'a> PlanRun<'a> {
         // A plan for a part must not harm what it leaves out.
         self.check_branch(&plan).await?;
         self.refuse_stranded_users(&plan)?;
+        self.refuse_unnamed_destroys(&plan)?;
 
         let of_skipped = self.check_skipped(&plan)?;
         self.check_limit(&plan)?;
@@ -305,6 +308,7 @@ impl<'a> PlanRun<'a> {
             transaction: transaction.start(),
             txn,
             replaced,
+            unnamed: BTreeSet::new(),
             requests,
             answers: HashMap::new(),
             answered: vec![false; context.graph.nodes.len()],

@@ -80,7 +80,13 @@ impl Project {
         let run = Run::start(&context, session, &options.cancel)?;
         let spelling = run.spelling.clone();
         let found = run.call(Session::drift)?;
-
+        if found.report.total == 0 && run.seal.is_none() && context.storage.wants_seal() {
+            return Err(Error::failed(format!(
+                "the root has a readers file, but no sealed state; restore that, or begin one \
+                 with {}",
+                context.command("protect init")
+            )));
+        }
         drop(run);
 
         context.emit(&Event::PlanMade);

@@ -84,7 +84,7 @@ impl Keys {
             context.storage.open_as_stored(&location)?,
         );
         if let Some(folder) = context.folder().filter(|_| work == Work::Init) {
-            folder.tell_before_seal(&stored);
+            folder.check_before_seal(&stored, context.is_tfstate_ahead())?;
         }
 
         let description = match work {

@@ -156,6 +156,17 @@ impl Context {
         self.is_folder().then(|| Folder::of(self))
     }
 
+    /// Returns true if Terraform's file has changes that pravo's state has not taken in yet.
+    pub(crate) fn is_tfstate_ahead(&self) -> bool {
+        let quiet = self.for_quiet_run(&BTreeMap::new());
+        let open = |settings| quiet.open_root(&settings, StateAccess::Show, None);
+        self.is_folder()
+            && self
+                .settings()
+                .and_then(open)
+                .is_ok_and(|it| it.is_temporary)
+    }
+
     /// Opens the state of the root. A root with a backend may take over Terraform's state first.
     pub(crate) fn open_root(
         &self,

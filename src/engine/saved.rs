@@ -28,9 +28,11 @@ use crate::project::Project;
 use crate::retry::{self, AttemptScope};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
+use pravo_actors::RunError;
 use pravo_actors::{Applied as Outcome, ErrorKind, Options, TrunkOptions, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
+use pravo_model::meta::Dialect;
 use pravo_model::policy::GrantedApprovals;
 use pravo_model::{CommandHints, Diagnostic, Event, Spelling};
 use pravo_plan::saved::{PlanPart, SavedPlanData, SelectionError};
@@ -345,17 +347,30 @@ fn load(context: &Context, saved: &SavedPlanData) -> Result<pravo_spec::CachedCo
     }
 
     if let Some(folder) = specification.folder() {
-        for name in folder
-            .evaluation()
-            .configuration()
-            .overridden_in_environment()
-        {
-            context.warn_once(format!(
-                "TF_VAR_{name} has another value than the plan was made with, and is not used"
-            ));
-        }
+        let configuration = folder.evaluation().configuration();
+        check_environment(context, saved, &configuration.overridden_in_environment())?;
     }
     Ok(specification)
+}
+
+/// Deals with the variables whose `TF_VAR_` differs from the plan. OpenTofu refuses those, which
+/// keeps Terragrunt from applying a plan that was made with mock outputs. Terraform only warns.
+fn check_environment(
+    context: &Context,
+    saved: &SavedPlanData,
+    differing: &[&str],
+) -> Result<(), Error> {
+    let line = |name| format!("TF_VAR_{name} has another value than the plan was made with");
+    let lines = Vec::from_iter(differing.iter().map(line));
+
+    let inputs = saved.inputs.terraform.as_ref();
+    if !lines.is_empty() && inputs.is_some_and(|it| it.dialect == Dialect::OpenTofu) {
+        return Err(RunError::stale(true, &lines, &CommandHints::default()).into());
+    }
+    for line in lines {
+        context.warn_once(format!("{line}, and is not used"));
+    }
+    Ok(())
 }
 
 /// Loads a specification that was edited to read an output which the plan has not kept. The plan is

@@ -48,7 +48,24 @@ impl Spelling {
         if self.syntax == Syntax::Cue {
             return path.to_owned();
         }
+        self.in_terraform(path).0
+    }
 
+    /// Returns true if a path selects an address. In a Terraform folder it has to name a whole
+    /// module, block or instance, and not just a type or the word `module`.
+    pub fn selects(&self, path: &Address, address: &Address) -> bool {
+        let is_in = address.is_in(path.as_str());
+        if !is_in || path == address || self.syntax == Syntax::Cue {
+            return is_in;
+        }
+
+        // The key of a module may look like a type, so the address has the last word.
+        let (text, is_cut_short) = self.in_terraform(path.as_str());
+        !(is_cut_short && self.of(address).starts_with(&format!("{text}.")))
+    }
+
+    /// Spells a path as Terraform does. Also returns true if it ends within the names of a block.
+    fn in_terraform(&self, path: &str) -> (String, bool) {
         let steps = pattern(path);
         let mut parts = Vec::new();
         let mut rest = &steps[..];
@@ -62,7 +79,8 @@ impl Spelling {
 
         // A block has a type and a name. Before them may stand `data` or `ephemeral`.
         let has_mode = rest.first().is_some_and(is_mode);
-        let mut names_left = 2 + usize::from(has_mode);
+        let names = 2 + usize::from(has_mode);
+        let mut names_left = names;
         while names_left > 0
             && let [Some(Step::Field(name)), after @ ..] = rest
         {
@@ -70,7 +88,9 @@ impl Spelling {
             names_left -= 1;
             rest = after;
         }
-        parts.join(".") + &String::from_iter(rest.iter().map(any_key_text))
+
+        let text = parts.join(".") + &String::from_iter(rest.iter().map(any_key_text));
+        (text, (1..names).contains(&names_left))
     }
 
     /// Splits the steps after the call of a module into the text of its key, if any, and the

@@ -97,6 +97,16 @@ impl Sealed {
         acting_as(&self.stored, self.member(&self.access.identity.key()), role)
     }
 
+    /// Returns true if the state is sealed for a key of this name.
+    pub fn has_member_named(&self, name: &str) -> bool {
+        self.keys()
+            .keyring
+            .members
+            .0
+            .iter()
+            .any(|it| it.name == name)
+    }
+
     /// Returns a warning if the state does not match the readers file yet.
     pub fn warning(&self) -> Option<String> {
         let keys = self.keys();

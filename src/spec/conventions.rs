@@ -49,6 +49,11 @@ pub struct Conventions {
     pub drops_needless_replacements: bool,
     /// True if the summary of a plan tells apart the drift that leads to no change.
     pub counts_harmless_drift: bool,
+    /// True if an object is destroyed through any provider instance that has its recorded
+    /// configuration, even if the recorded one is still declared, or another has just read it.
+    pub substitutes_instances: bool,
+    /// True if `-only` with a deleted resource may also destroy the resources that use it.
+    pub destroys_unnamed_users: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -101,6 +106,8 @@ impl Conventions {
         always_reads_data: false,
         drops_needless_replacements: true,
         counts_harmless_drift: false,
+        substitutes_instances: true,
+        destroys_unnamed_users: true,
         syntax: Syntax::Cue,
     };
 
@@ -133,6 +140,8 @@ impl Conventions {
         always_reads_data: true,
         drops_needless_replacements: false,
         counts_harmless_drift: true,
+        substitutes_instances: false,
+        destroys_unnamed_users: false,
         syntax: Syntax::Terraform,
     };
 }

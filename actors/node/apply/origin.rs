@@ -23,8 +23,27 @@ impl Run<'_> {
         if is_foreign(stored, &node.decl) {
             return Box::pin(self.convert_record(node)).await;
         }
+
+        let change = &target.change;
+        let is_found_elsewhere =
+            change.refreshed && change.reasons.contains(&Reason::ProviderConfigChanged);
+        let substitutes = self.context.graph.conventions.substitutes_instances;
+        if is_found_elsewhere && target.is_replaced() && !substitutes {
+            return Box::pin(self.follow_refresh(&resource_type.provider_key)).await;
+        }
         if stored.origin.provider_key != resource_type.provider_key {
             Box::pin(self.follow_instance()).await;
+        }
+        Ok(())
+    }
+
+    /// Gives an object that is replaced to the instance that has refreshed it. The plan shows what
+    /// that instance has found, which may be a namesake of the recorded object.
+    async fn follow_refresh(&mut self, key: &Name) -> Result<(), StepFailure> {
+        let provider = self.instance(key).await?;
+        if let Some(stored) = &mut self.work.target.record {
+            stored.value.origin_mut().provider_key = key.clone();
+            stored.value.extras.provider_config = provider.summary;
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! Makes the plan of `-refresh-only`: all is read, the outputs follow, and no object changes.
 
 use super::PlanRun;
+use super::moves::Move;
 use crate::evaluator::Load;
 use crate::planner::gather;
 use crate::run::RunError;
@@ -14,6 +15,7 @@ impl PlanRun<'_> {
         self.select()?;
         let load = Load(self.evaluator_input());
         self.context.evaluator.ask(load).await?;
+        let pending_moves = self.pending_moves();
 
         let records = self.results.records.clone();
         let mut selected = Vec::from_iter(records.sorted());
@@ -29,6 +31,7 @@ impl PlanRun<'_> {
         gather::mark(self.context, &self.results.records, &mut drift).await?;
 
         let mut warnings = self.context.graph.warnings.clone();
+        warnings.extend(pending_moves);
         warnings.extend(drift.iter().map(|it| {
             if it.gone {
                 format!(
@@ -52,6 +55,22 @@ impl PlanRun<'_> {
         );
         self.add_digests(&mut plan).await?;
         Ok(plan)
+    }
+
+    /// Returns a warning for each move, since only an ordinary apply records it. A wrong move is
+    /// left for that apply to report.
+    fn pending_moves(&self) -> Vec<String> {
+        let apply = self.context.graph.command("apply");
+        let warning = |(from, to): Move| {
+            format!(
+                "-refresh-only does not move {} to {}, nor update what reads it; keep the move \
+                 until you have run {apply}",
+                self.spell(&from.addr),
+                self.spell(&to)
+            )
+        };
+        let moves = self.moves(|_| true).unwrap_or_default();
+        moves.into_iter().map(warning).collect()
     }
 
     /// Returns an entry for each resource whose drift no earlier `-refresh-only` has accepted.

@@ -17,7 +17,7 @@ impl PlanRun<'_> {
         let Some(branch) = &self.context.findings.branch else {
             return match &self.options.selection {
                 Selection::All => Ok(()),
-                _ => self.leave_out(self.unselected(&self.needs(), |_| true)?),
+                _ => self.select_named(),
             };
         };
 
@@ -27,6 +27,37 @@ impl PlanRun<'_> {
             Scope::Edits(scope) => self.leave_out(self.outside_of(branch, scope)?),
             Scope::Merged(scope) => self.leave_out_unmerged(branch, scope),
         }
+    }
+
+    /// Selects the part that `-only` or `-except` asks for.
+    fn select_named(&mut self) -> Result<(), RunError> {
+        let is_only = matches!(self.options.selection, Selection::Only(_));
+        let conventions = self.context.graph.conventions;
+        if is_only && !self.options.destroys() && !conventions.destroys_unnamed_users {
+            self.unnamed = self.unselected(&self.needs_without_users(), |_| true)?;
+        }
+        self.leave_out(self.unselected(&self.needs(), |_| true)?)
+    }
+
+    /// Fails if the plan destroys an object that is selected only because it uses a deleted one.
+    /// OpenTofu would not touch it.
+    pub(super) fn refuse_unnamed_destroys(&self, plan: &Plan) -> Result<(), RunError> {
+        let unnamed = plan
+            .changes
+            .iter()
+            .filter(|it| self.unnamed.contains(&it.address));
+        let destroyed = Vec::from_iter(unnamed.filter(|it| it.destroys()).map(|it| &it.address));
+        if destroyed.is_empty() {
+            return Ok(());
+        }
+
+        let error = RunError::failed(format!(
+            "the selection deletes an object that is still in use, and would have to destroy \
+             these too: {}",
+            self.context.graph.spelling.few(destroyed, super::MAX_NAMED)
+        ));
+        let flag = self.selecting_flag();
+        Err(error.with_advice(&format!("if you want that, name them with {flag}")))
     }
 
     /// Returns the flag that selects the part of this plan.
@@ -52,9 +83,10 @@ impl PlanRun<'_> {
 
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
         for name in names.iter().filter(|it| is_node(it)) {
+            let spelling = &self.context.graph.spelling;
             let below = needs
                 .keys()
-                .filter(|node| !node.is_group() && node.is_in(name.as_str()));
+                .filter(|node| !node.is_group() && spelling.selects(name, node));
             let containers: Vec<_> = self.results.deciders.near(name).collect();
             let has_nodes = |path: &Address| needs.keys().any(|it| it.is_in(path.as_str()));
 
@@ -140,6 +172,25 @@ impl PlanRun<'_> {
     /// Returns every node, record and group, each with those that have to be planned together with
     /// it.
     pub(super) fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
+        let records = &self.results.records;
+        let all = records.sorted().map(|it| &it.value);
+        let mut needs = self.needs_without_users();
+
+        // The direction is reversed for a delete: a network can go only with the servers that use
+        // it.
+        for (used, user) in records.needed_users(all, |it| self.is_deleted(it)) {
+            needs.entry(used).or_default().push(user);
+        }
+        needs
+    }
+
+    fn is_deleted(&self, address: &Address) -> bool {
+        self.results.records.get(address).is_some()
+            && (self.options.destroys() || self.context.graph.index(address).is_none())
+    }
+
+    /// Like [`Self::needs`], but a delete does not need the users of its object.
+    fn needs_without_users(&self) -> BTreeMap<Address, Vec<Address>> {
         let (graph, records) = (&self.context.graph, &self.results.records);
         let destroy = self.options.destroys();
         let mut needs = BTreeMap::<Address, Vec<Address>>::new();
@@ -148,9 +199,6 @@ impl PlanRun<'_> {
                 .entry(node.clone())
                 .or_default()
                 .extend_from_slice(needed);
-        };
-        let is_deleted = |address: &Address| {
-            records.get(address).is_some() && (destroy || graph.index(address).is_none())
         };
 
         for node in &graph.nodes {
@@ -166,12 +214,6 @@ impl PlanRun<'_> {
                     std::slice::from_ref(graph.graph.address(*member)),
                 );
             }
-        }
-
-        // The direction is reversed for a delete: a network can go only with the servers that use
-        // it.
-        for (used, user) in records.needed_users(records.sorted().map(|it| &it.value), is_deleted) {
-            add(&used, &[user]);
         }
 
         let gate = self.gate(BTreeSet::new());
@@ -195,7 +237,7 @@ impl PlanRun<'_> {
                     add(&record.addr, std::slice::from_ref(node));
                 }
             }
-            if !destroy && is_deleted(&record.addr) {
+            if !destroy && self.is_deleted(&record.addr) {
                 // Only the import shows whether it is the same object.
                 let importing = importing.get(record.origin.type_name.as_str());
                 add(&record.addr, importing.map_or(&[], Vec::as_slice));

@@ -29,7 +29,8 @@ pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Cod
     }
     let Some(first) = locks.first() else {
         return Err(Failure::new(format!(
-            "no lock has the ID {id}; {} lists those that are held",
+            "no lock of pravo has the ID {id}; {} lists those that are held, and a lock of \
+             OpenTofu or Terraform needs that tool's force-unlock",
             context.project.quote_command("state locks")
         )));
     };

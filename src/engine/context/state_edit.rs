@@ -38,7 +38,7 @@ impl StateEdit {
             Self::Remove => "state rm",
             Self::ReplaceProvider => "state replace-provider",
             Self::Taint => "taint",
-            Self::TakeOver => "taking over a state file",
+            Self::TakeOver => "migrating a state file",
             Self::Untaint => "untaint",
         }
     }

@@ -116,10 +116,16 @@ impl RootKind for TerraformFolder {
     fn records_in(&self, context: &Context, state: &State, paths: &[Address]) -> Vec<Address> {
         // The address of a block or a module stands for all its instances.
         let records = context.wait(state.records()).unwrap_or_default();
+        let spelling = context.spelling();
         let mut found = Vec::new();
         for path in paths {
             let before = found.len();
-            found.extend(records.keys().filter(|it| it.is_in(path.as_str())).cloned());
+            found.extend(
+                records
+                    .keys()
+                    .filter(|it| spelling.selects(path, it))
+                    .cloned(),
+            );
             if found.len() == before {
                 found.push(path.clone());
             }

@@ -81,6 +81,17 @@ impl Planned {
         };
         let id = draft.as_ref().map(|it| it.summary.id.clone());
 
+        let actor = draft.as_ref().and_then(|it| it.summary.actor.as_ref());
+        if let Some((actor, seal)) = actor.zip(store.seal.as_ref())
+            && needs_approval
+            && !seal.has_member_named(actor)
+        {
+            self.context.warn(&format!(
+                "no key is named {actor:?}, so that actor could approve this plan with a key of \
+                 another name; name each key after its username"
+            ));
+        }
+
         if let Some(span) = options.reserve {
             let span = draft.as_ref().map_or(span, |it| span.min(it.ttl));
             self.run

@@ -35,7 +35,7 @@ impl Run {
     pub(crate) fn begin_changes(&self, extent: Extent) -> Result<Changes, Error> {
         // The records would be written to memory, and their objects be lost with this process.
         if self.is_temporary && extent != Extent::Notes {
-            return Err(Error::failed("the state has not been taken over"));
+            return Err(Error::failed("the state has not been migrated"));
         }
         Changes::begin(
             &self.context,

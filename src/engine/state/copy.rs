@@ -7,7 +7,7 @@ use crate::kind::folder::link::Extent;
 use crate::kind::folder::link::take_over::sync_of;
 use crate::storage::Storage;
 use pravo_model::{LeaseStatus, StateLocation};
-use pravo_store::{CopyReport, Locker, Overwrite, State};
+use pravo_store::{CopyReport, Locker, ObjectStore, Overwrite, Problem, State};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -50,8 +50,19 @@ impl StateEditor {
             as_stored(context, &context.settings()?.state)?,
             StateLocation::Local(dir),
         );
-        let copied = context
-            .wait(source.copy_to(context.storage.objects(&target)?.as_ref(), overwrite(force)))?;
+        let objects = context.storage.objects(&target)?;
+        if !force {
+            refuse_lost_records(context, objects.as_ref())?;
+        }
+
+        let copied = context.wait(source.copy_to(objects.as_ref(), overwrite(force)))?;
+        if context.is_tfstate_ahead() {
+            context.warn(&format!(
+                "the copy lacks what OpenTofu or Terraform has applied since pravo's last apply; \
+                 save that too, with {}",
+                context.command("state pull > FILE")
+            ));
+        }
         report(context, &source, &target, copied)
     }
 
@@ -81,6 +92,13 @@ impl StateEditor {
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
             context.admit(StateEdit::Push)?;
+            if !force && context.is_tfstate_ahead() {
+                return Err(Error::failed(format!(
+                    "OpenTofu or Terraform has applied since pravo's last apply, and {dir} may lack \
+                     that; -force overwrites it"
+                )));
+            }
+
             let state = context.storage.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(
@@ -108,6 +126,28 @@ impl StateEditor {
         };
         report(context, &source, &target, copied)
     }
+}
+
+/// Fails if a pull would remove a record from the copy that the state has lost. Without its key, a
+/// sealed state can't be checked.
+fn refuse_lost_records(context: &Context, copy: &dyn ObjectStore) -> Result<(), Error> {
+    if !context.wait(State::exists(copy))? {
+        return Ok(());
+    }
+    let Ok(state) = context.storage.open(&context.settings()?.state) else {
+        return Ok(());
+    };
+
+    for finding in context.wait(state.verify())?.findings {
+        if finding.problem == Problem::Removed && context.wait(copy.get(&finding.key))?.is_some() {
+            return Err(Error::failed(format!(
+                "{}; {} still has it, so restore it from there, or overwrite that with -force",
+                finding.message,
+                copy.location()
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Copies a state into one that exists.

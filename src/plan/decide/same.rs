@@ -33,15 +33,43 @@ pub fn is_held_twice(block: &Block, one: &Record, other: &Record) -> bool {
     if one.gone || other.gone || are_from_one_file || !(is_imported(one) || is_imported(other)) {
         return false;
     }
+
+    // An id, and even an identity, may be used again in another account, region or cluster.
+    if has_other_global_id(&one.attributes.value(), &other.attributes.value()) {
+        return false;
+    }
     if let (Some(one), Some(other)) = (&one.extras.identity, &other.extras.identity) {
         return one == other;
     }
-    // An id may be used again in another account or region.
+
     let is_same_place = one.extras.provider_config.digest == other.extras.provider_config.digest;
     let (one, other) = (one.attributes.value(), other.attributes.value());
     let agree = |name: &str| one[name] == other[name] || is_unset(&one[name], &other[name]);
     let mut telling = block.attributes.iter();
     telling.all(|attribute| agree(&attribute.name) || is_same_place && !attribute.required)
+}
+
+/// Returns true if nothing tells two records with the same [`key`] apart but their addresses. A
+/// backup that is copied over a state leaves such a pair, if a resource has been renamed since.
+pub fn is_duplicate(one: &Record, other: &Record) -> bool {
+    // Two results of these providers can be equal by chance.
+    let name = one.origin.provider.rsplit('/').next();
+    let has_real_id = !matches!(name, Some("random" | "time"))
+        && one.attributes.id().is_some_and(|id| is_distinctive(&id));
+
+    has_real_id
+        && !(one.gone || other.gone)
+        && one.origin.provider_key == other.origin.provider_key
+        && one.attributes == other.attributes
+}
+
+/// Returns true if two objects differ in a value that names one object in the whole world.
+fn has_other_global_id(one: &Value, other: &Value) -> bool {
+    ["/arn", "/metadata/0/uid"].iter().any(|path| {
+        let [one, other] = [one, other].map(|it| it.pointer(path).and_then(Value::as_str));
+        one.zip(other)
+            .is_some_and(|(one, other)| one != other && !one.is_empty() && !other.is_empty())
+    })
 }
 
 fn is_unset(one: &Value, other: &Value) -> bool {
@@ -172,5 +200,25 @@ fn has_part_of(value: &Data, id: &str) -> bool {
         Data::List(items) => items.iter().any(|item| has_part_of(item, id)),
         Data::Map(entries) => entries.iter().any(|(_, entry)| has_part_of(entry, id)),
         Data::Null | Data::Unknown | Data::Bool(_) | Data::Number(_) => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::has_other_global_id;
+    use serde_json::json;
+
+    #[test]
+    fn only_two_different_global_ids_tell_objects_apart() {
+        let uid = |it| json!({"metadata": [{"name": "app", "uid": it}]});
+        assert!(has_other_global_id(&uid("1"), &uid("2")));
+        assert!(has_other_global_id(
+            &json!({"arn": "a"}),
+            &json!({"arn": "b"})
+        ));
+
+        for other in [uid("1"), uid(""), json!({"arn": "a"})] {
+            assert!(!has_other_global_id(&uid("1"), &other));
+        }
     }
 }

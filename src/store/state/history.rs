@@ -83,8 +83,9 @@ impl<'a> History<'a> {
             return;
         }
         let created_by = match change.action {
-            // A recovered record has the time of the apply that could not write it.
-            Action::Recover => None,
+            // A recovered record has the time of the apply that could not write it, and a moved one
+            // may have that of an apply that was cut off.
+            Action::Recover | Action::MoveTo => None,
             _ if before == 0 || after < before => Some(txn),
             _ => known.and_then(|known| known.created_by),
         };

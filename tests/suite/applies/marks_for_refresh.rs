@@ -56,7 +56,7 @@ fn the_users_are_in_doubt_before_the_delete_begins() {
 
 #[test]
 fn a_record_with_the_name_of_a_destroyed_object_is_read() {
-    let rest = format!(r#"{TRUSTING} other: T; new: T & {{name: "old"}}"#);
+    let rest = format!(r#"{TRUSTING} other: T; new: T & {{name: "old", size: 2}}"#);
     let estate = applied(&format!("{rest}; old: T"));
     edit(&estate, &rest);
     estate.apply();

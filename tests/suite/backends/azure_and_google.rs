@@ -237,11 +237,16 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
         vec![("x-ms-meta-Terraformlockid".into(), "e30=".into())],
     );
 
-    has(&run(0, "apply -auto-approve -var size=3"), "has taken over");
+    has(&run(0, "apply -auto-approve -var size=3"), "has migrated");
     assert_eq!(estate.deeds(), ["create part2"]);
     let published = site.server().store().objects[key].bytes.clone();
     has(&text(&published), "part2");
     has(&run_at(&site, &reader, 0, APPLY), "seen = 3");
+
+    // A file that has moved away leaves pravo's state behind, whose outputs are then out of date.
+    let file = site.server().store().objects.remove(key).unwrap();
+    has(&run_at(&site, &reader, 6, "plan"), "does not exist");
+    site.server().store().objects.insert(key.to_owned(), file);
 
     run(0, "workspace new green");
     run(0, "workspace select blue");

@@ -135,7 +135,7 @@ fn a_take_over_that_fails_creates_nothing_and_is_done_again() {
     }
 
     server.fail(|_| None);
-    has(&estate.ends(0, APPLY), "has taken over");
+    has(&estate.ends(0, APPLY), "has migrated");
     assert_eq!(estate.deeds(), [""; 0]);
 }
 

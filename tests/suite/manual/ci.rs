@@ -93,7 +93,7 @@ impl Project {
     fn require_approvals(&mut self) {
         self.shell(0, SEAL, &[]);
 
-        let page = "docs/guides/workflows.md";
+        let page = "docs/guides/ci.md";
         let added = super::yaml_in(&self.world, page, "pravo-branches.yml");
         if let Some(variables) = self.workflow.get_mut("env").and_then(Value::as_object_mut) {
             variables.extend(added["env"].as_object().unwrap().clone());

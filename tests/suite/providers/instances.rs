@@ -1,5 +1,6 @@
 //! Which provider instance destroys an object, when instances are renamed or removed.
 
+use crate::plans::folder;
 use crate::support::estate::Estate;
 use crate::support::things::{applied, edit};
 use crate::support::world::has;
@@ -254,4 +255,41 @@ fn an_object_is_read_before_it_is_updated_at_an_endpoint_that_the_apply_decides(
     has(&estate.fail(), "with it the object is not found");
     assert!(!estate.deeds().contains(&"update a".to_owned()));
     has(&estate.plan(), "a (test_thing) will be created");
+}
+
+/// Declares two instances in a folder, with these endpoints, and what follows.
+fn folder_of(first: &str, second: &str, resources: &str) -> String {
+    let instance =
+        |alias, at| format!("provider \"test\" {{; alias = {alias:?}; endpoint = {at:?}; }};");
+    instance("one", first) + &instance("two", second) + resources
+}
+
+fn thing(alias: &str, name: &str) -> String {
+    format!("resource \"test_thing\" \"a\" {{; provider = test.{alias}; name = {name:?}; }}")
+}
+
+#[test]
+fn a_folder_replaces_the_object_that_its_plan_has_read() {
+    for edited in [
+        folder_of("eu", "us", &thing("two", "b")),
+        folder_of("us", "eu", &thing("one", "b")),
+    ] {
+        let estate = folder::applied_folder(&folder_of("eu", "us", &thing("one", "a")));
+        folder::write(&estate, &edited);
+        estate.apply();
+        assert_eq!(deleted_at(&estate), ["us"], "{edited}");
+    }
+}
+
+#[test]
+fn a_folder_destroys_nothing_through_an_instance_that_it_has_never_named() {
+    let estate = folder::applied_folder(&folder_of("prod", "prod", &thing("one", "a")));
+    folder::write(&estate, &folder_of("dev", "prod", &thing("one", "a")));
+    let refusal = estate.ends(1, "destroy -auto-approve");
+    has(&refusal, "has another configuration than it had");
+    assert_eq!(deleted_at(&estate), [""; 0]);
+
+    folder::write(&estate, &folder_of("dev", "prod", &thing("two", "a")));
+    estate.ends(0, "destroy -auto-approve");
+    assert_eq!(deleted_at(&estate), ["prod"]);
 }

@@ -116,7 +116,7 @@ fn the_file_agrees_with_opentofu() {
 
     // So pravo has no reason to write that file again.
     let before = estate.world.read("terraform.tfstate");
-    has(&estate.ends(0, APPLY), "has taken over");
+    has(&estate.ends(0, APPLY), "has migrated");
     assert_eq!(estate.world.read("terraform.tfstate"), before);
 }
 

@@ -2,6 +2,7 @@
 
 use crate::args::whole_grammar;
 use clap::{Arg, Command};
+use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::path::Path;
 
@@ -10,7 +11,7 @@ const INTRODUCTION: &str = "\
 
 <!-- Generated from src/cli/args.rs. To update: PRAVO_UPDATE=1 cargo test --workspace command_reference -->
 
-`pravo COMMAND --help` prints the same text. A long flag takes one dash or two, so `-auto-approve` and
+`pravo COMMAND --help` prints all flags of one command. A long flag takes one dash or two, so `-auto-approve` and
 `--auto-approve` are the same flag. See also the [environment variables](environment.md).
 
 ## Exit codes
@@ -26,10 +27,14 @@ const INTRODUCTION: &str = "\
 | 6 | The specification is invalid. |
 ";
 
+/// The command that has first described a flag, by the row of that flag.
+type Described = HashMap<String, String>;
+
 fn reference() -> String {
     let grammar = whole_grammar();
+    let mut described = Described::new();
     let mut page = format!("{INTRODUCTION}\n## Flags of every command\n");
-    page += &arguments(&grammar);
+    page += &arguments(&grammar, "pravo", &mut described);
 
     let links =
         visible_subcommands(&grammar).map(|it| format!("[`{0}`](#pravo-{0})", it.get_name()));
@@ -39,7 +44,7 @@ fn reference() -> String {
     );
 
     for command in visible_subcommands(&grammar) {
-        page += &section(command, "pravo", "##");
+        page += &section(command, "pravo", "##", &mut described);
     }
     page
 }
@@ -53,10 +58,10 @@ fn about(command: &Command) -> String {
 }
 
 /// Describes a command and its subcommands.
-fn section(command: &Command, parent: &str, heading: &str) -> String {
+fn section(command: &Command, parent: &str, heading: &str, described: &mut Described) -> String {
     let name = format!("{parent} {}", command.get_name());
     let mut text = format!("\n{heading} {name}\n\n{}.\n", about(command));
-    text += &arguments(command);
+    text += &arguments(command, &name, described);
     if let Some(help) = command.get_after_help() {
         let help = help.to_string();
         let example = help
@@ -66,21 +71,36 @@ fn section(command: &Command, parent: &str, heading: &str) -> String {
         text += &format!("\n```sh\n{example}\n```\n");
     }
     for subcommand in visible_subcommands(command) {
-        text += &section(subcommand, &name, "###");
+        text += &section(subcommand, &name, "###", described);
     }
     text
 }
 
-/// Returns the table of a command's arguments, if it has any.
-fn arguments(command: &Command) -> String {
+/// Returns the table of a command's arguments, and links for the flags that it shares with an
+/// earlier command.
+fn arguments(command: &Command, name: &str, described: &mut Described) -> String {
     let mut text = String::new();
+    let mut shared = BTreeMap::<String, Vec<String>>::new();
     for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
         let help = escape(&arg.get_help().unwrap().to_string());
-        text += &format!("| {} | {help} |\n", spelling(arg));
+        let row = format!("| {} | {help} |\n", spelling(arg));
+        if let Some((first, long)) = described.get(&row).zip(arg.get_long()) {
+            shared
+                .entry(first.clone())
+                .or_default()
+                .push(format!("`--{long}`"));
+        } else {
+            text += &row;
+            described.insert(row, name.to_owned());
+        }
     }
 
     if !text.is_empty() {
         text.insert_str(0, "\n| Argument | Description |\n|---|---|\n");
+    }
+    for (first, flags) in shared {
+        let anchor = first.replace(' ', "-");
+        text += &format!("\nAs in [`{first}`](#{anchor}): {}.\n", flags.join(", "));
     }
     text
 }

@@ -45,10 +45,10 @@ pub(super) fn take_over(
         Some(Prefer::Pravo) if dry_run => ("Would keep pravo's state.".to_owned(), 0),
         Some(Prefer::Pravo) => ("Kept pravo's state.".to_owned(), 0),
         _ if dry_run => (
-            format!("Would take over {}.", counted(count, "record")),
+            format!("Would migrate {}.", counted(count, "record")),
             count,
         ),
-        _ => (format!("Took over {}.", counted(count, "record")), count),
+        _ => (format!("Migrated {}.", counted(count, "record")), count),
     };
     context.report(
         &format!("{text}\n"),

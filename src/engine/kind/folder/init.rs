@@ -18,6 +18,7 @@ use pravo_install::Installer;
 use pravo_install::modules::{DefaultRegistry, Modules};
 use pravo_model::StateLocation;
 use pravo_model::meta::Dialect;
+use pravo_model::mock::BUILT_IN;
 use pravo_spec::{Settings, modules};
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, RemoteModule, Requirement};
@@ -105,7 +106,12 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             ));
         }
     }
-    if context.options.shares_lock_file {
+
+    // Without providers OpenTofu leaves nothing, so Terragrunt passes an edited backend on.
+    let has_providers = providers
+        .iter()
+        .any(|(it, _)| it.located.source.to_string() != BUILT_IN);
+    if context.options.shares_lock_file && has_providers {
         Folder::of(context).finish_shared_init(arguments.is_lock_file_readonly)?;
     }
 

@@ -118,7 +118,7 @@ impl TfstateLink {
     /// file from replacing the changes of this command.
     fn get_ahead(&mut self, cancel: &CancelToken) -> Result<(), Error> {
         let opened = sync_of(&self.state).cloned();
-        let opened = opened.ok_or_else(|| Error::failed("the state has not been taken over"))?;
+        let opened = opened.ok_or_else(|| Error::failed("the state has not been migrated"))?;
 
         self.folder()
             .refuse_runs_on_server(&self.backend, self.publishing, &opened)?;

@@ -39,8 +39,8 @@ impl Folder<'_> {
         )
     }
 
-    /// Leaves the files that OpenTofu's `init` leaves. Without them, Terragrunt runs `init` before
-    /// every command.
+    /// Leaves the files that OpenTofu's `init` leaves in a folder with providers. Without them,
+    /// Terragrunt runs `init` before every command.
     pub(super) fn finish_shared_init(&self, is_lock_file_readonly: bool) -> Result<(), Error> {
         if !is_lock_file_readonly && !self.root.join(TERRAFORM_LOCK_FILE).exists() {
             let written = LockFile::Shared.write(&self.root, &read_lock(self)?);

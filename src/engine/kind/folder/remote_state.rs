@@ -183,6 +183,18 @@ fn manager_of(
         return Ok(Manager::Cue(location));
     };
 
+    // Terraform may have destroyed all that was published there, or the file may have a new name.
+    if file.is_none() && sync.expects_file() && sync.has_written() {
+        let may_be_unwanted = sync.publishes_by_default() && !meta.sealed && place.bucket.is_none();
+        if !sync.is_ahead() && !may_be_unwanted {
+            return Err(RemoteStateError::Missing(place.to_string()));
+        }
+        context.warn_once(format!(
+            "{place} is missing, so its outputs are read from {location}; if that root has moved, \
+             they are out of date"
+        ));
+    }
+
     // A file that nobody has asked for is only a copy, and hides fewer values than the records do.
     let is_copy = file.is_none_or(|it| sync.has_published(&it.sha256));
     if sync.publishes_by_default() && !meta.sealed && is_copy {
@@ -190,10 +202,6 @@ fn manager_of(
     }
 
     let Some(file) = file else {
-        // Terraform may have destroyed all that was published there.
-        if sync.expects_file() && sync.has_written() && !sync.is_ahead() {
-            return Err(RemoteStateError::Missing(place.to_string()));
-        }
         return Ok(Manager::Folder(location));
     };
     if sync.is_superseded_by(file) {

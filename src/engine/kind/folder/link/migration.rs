@@ -80,7 +80,7 @@ impl Folder<'_> {
                 file.is_from_elsewhere = true;
                 let locker = self.claim(&backend, state)?;
                 self.wait(locker.import_tfstate(file.contents(), |_| true))?;
-                self.warn(&format!("pravo has taken over {old} into {target}"));
+                self.warn(&format!("pravo has migrated {old} into {target}"));
             }
         }
 

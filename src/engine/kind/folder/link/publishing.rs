@@ -62,7 +62,7 @@ impl Folder<'_> {
             let has_file = sync_of(planned).is_some_and(TfstateSync::has_finished_import);
             self.warn_once(match (has_file, publishing) {
                 (true, _) => format!(
-                    "this apply takes over {file} into {location}; the file {}",
+                    "this apply migrates {file} into {location}; the file {}",
                     outcome_of(publishing)
                 ),
                 (false, Publishing::Off) => {
@@ -111,13 +111,32 @@ impl Folder<'_> {
         ));
     }
 
-    /// Says that sealing a state ends its publishing.
-    pub(crate) fn tell_before_seal(&self, state: &State) {
+    /// Says that sealing a state ends its publishing. Fails if it would then never get the changes
+    /// by which Terraform's file is ahead.
+    pub(crate) fn check_before_seal(
+        &self,
+        state: &State,
+        is_file_ahead: bool,
+    ) -> Result<(), Error> {
+        let apply = self.command("apply");
+        if is_file_ahead && sync_of(state).is_some() {
+            return Err(Error::failed(format!(
+                "Terraform's file has changes that pravo's state lacks; run {apply} first, with \
+                 PRAVO_ALLOW_CLEAR_STATE=1"
+            )));
+        }
+        if is_file_ahead {
+            self.warn(&format!(
+                "the resources are still only in Terraform's file; keep it until {apply} has \
+                 migrated them"
+            ));
+        }
+
         if sync_of(state).is_some_and(TfstateSync::has_begun_to_publish) {
             self.warn(
                 "a seal ends the publishing of this state, so Terraform and the readers of its \
                  file will not see later applies; delete that file, which keeps those secrets in \
-                 the clear, with its old versions",
+                 the clear, with its backup and its old versions",
             );
         }
         if self.asks_to_publish() {
@@ -127,6 +146,7 @@ impl Folder<'_> {
                 self.settings_file()
             ));
         }
+        Ok(())
     }
 
     /// Returns true if a state is sealed, or is meant to be.

@@ -211,7 +211,7 @@ impl Folder<'_> {
         if !file.is_from_elsewhere {
             let outcome = outcome_of(self.publishing(backend, locker.state()));
             self.warn(&format!(
-                "pravo has taken over {} into {}; the file {outcome}",
+                "pravo has migrated {} into {}; the file {outcome}",
                 name_of(backend),
                 settings.state
             ));
