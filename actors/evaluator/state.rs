@@ -344,7 +344,7 @@ impl EvalState {
         if let Some(root) = self.spec.evaluated() {
             root.begin_apply();
         }
-        self.providers.retain(|_, provider| provider.is_known());
+        self.providers.retain(|_, it| it.config.is_wholly_known());
     }
 
     fn take_input(&mut self, input: PlanInput) {

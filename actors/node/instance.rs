@@ -238,6 +238,7 @@ fn unconfigured(graph: &ResourceGraph, record: &Record) -> Option<ProviderNow> {
         config: Arc::new(empty_value(block)),
         summary: ProviderConfig::EMPTY,
         asleep: false,
+        is_never_known: false,
     })
 }
 

@@ -17,6 +17,7 @@ mod digests;
 mod guard;
 mod hold;
 mod import;
+mod late_reads;
 mod links;
 mod moves;
 mod others;
@@ -214,6 +215,9 @@ impl<'a> PlanRun<'a> {
         self.check_branch(&plan).await?;
         self.refuse_stranded_users(&plan)?;
         self.refuse_unnamed_destroys(&plan)?;
+        if self.options.goal == RunGoal::Match {
+            self.refuse_replacements_by_late_reads(&plan)?;
+        }
 
         let of_skipped = self.check_skipped(&plan)?;
         self.check_limit(&plan)?;

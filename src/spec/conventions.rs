@@ -54,6 +54,8 @@ pub struct Conventions {
     pub substitutes_instances: bool,
     /// True if `-only` with a deleted resource may also destroy the resources that use it.
     pub destroys_unnamed_users: bool,
+    /// True if a function such as `timestamp` is unknown in every plan.
+    pub has_impure_functions: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -108,6 +110,7 @@ impl Conventions {
         counts_harmless_drift: false,
         substitutes_instances: true,
         destroys_unnamed_users: true,
+        has_impure_functions: false,
         syntax: Syntax::Cue,
     };
 
@@ -142,6 +145,7 @@ impl Conventions {
         counts_harmless_drift: true,
         substitutes_instances: false,
         destroys_unnamed_users: false,
+        has_impure_functions: true,
         syntax: Syntax::Terraform,
     };
 }

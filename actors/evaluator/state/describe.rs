@@ -43,7 +43,9 @@ impl EvalState {
         let hash = self.hash_of(index, &config).ok().flatten();
         let triggers = self.triggers_at(index).unwrap_or_default();
         let provider = self.provider(&resource_type.provider_key).ok();
-        let provider = provider.filter(|it| it.is_usable()).map(|it| it.summary);
+        let provider = provider
+            .filter(|it| it.is_usable() && !it.is_never_known)
+            .map(|it| it.summary);
 
         // A condition or an import is no part of the configuration, but can make a plan fail.
         let is_acceptable = self.check_answer(index, None).is_ok();

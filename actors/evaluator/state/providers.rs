@@ -20,6 +20,9 @@ pub(crate) struct ProviderNow {
     pub(crate) summary: ProviderConfig,
     /// True if the only unknown values come from ephemeral resources that are not open yet.
     pub(crate) asleep: bool,
+    /// True if its unknown values come from functions such as `timestamp`. No plan will ever know
+    /// them, so the provider gets them as they are.
+    pub(crate) is_never_known: bool,
 }
 
 impl ProviderNow {
@@ -31,11 +34,13 @@ impl ProviderNow {
             config: Arc::new(Data::String(key.to_owned())),
             summary: ProviderConfig::default(),
             asleep: false,
+            is_never_known: false,
         })
     }
 
+    /// Returns true if its configuration is as known as it can be.
     pub(crate) fn is_known(&self) -> bool {
-        self.config.is_wholly_known()
+        self.is_never_known || self.config.is_wholly_known()
     }
 
     /// Returns true if it can be used without applying anything first.
@@ -64,7 +69,7 @@ impl EvalState {
         };
         self.fill_addresses(&instance.dependencies)?;
         let provider = self.configured(instance)?;
-        if provider.is_known() {
+        if provider.config.is_wholly_known() {
             self.keep_provider(key, provider.summary.clone());
         }
         self.providers.insert(key.to_owned(), provider.clone());
@@ -132,15 +137,28 @@ impl EvalState {
         let config = self.redact_errors(config)?;
         self.note_provider_config(key, &schema.block, &config)?;
 
-        let summary = self.summary_of(key, &schema.block, &config)?;
-        let asleep = summary.is_some()
-            && !config.is_wholly_known()
-            && self.lacks(EphemeralReader::Instance(key));
+        let is_unknown = !config.is_wholly_known();
+        let lacks_ephemeral = is_unknown && self.lacks(EphemeralReader::Instance(key));
+        let is_never_known = is_unknown
+            && !lacks_ephemeral
+            && instance.dependencies.is_empty()
+            && self.graph.conventions.has_impure_functions
+            && !self.has_planned_outputs();
+
+        let summary = if is_never_known {
+            let mut known = config.clone();
+            clear_unknown(&mut known);
+            self.summary_of(key, &schema.block, &known)?
+        } else {
+            self.summary_of(key, &schema.block, &config)?
+        };
+        let asleep = summary.is_some() && lacks_ephemeral;
         Ok(ProviderNow {
             key: key.clone(),
             config: Arc::new(config),
             summary: summary.unwrap_or_default(),
             asleep,
+            is_never_known,
         })
     }
 

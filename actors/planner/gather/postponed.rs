@@ -52,6 +52,9 @@ pub(super) async fn find(
         split: results.split.iter().cloned().collect(),
         awaiting_provider: match options.goal {
             RunGoal::Match => awaiting_provider(context, results).await?,
+            RunGoal::Drift if graph.conventions.carries_writes => {
+                awaiting_provider(context, results).await?
+            }
             _ => Vec::new(),
         },
         left_out: results.left_out.iter().cloned().collect(),

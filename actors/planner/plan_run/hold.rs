@@ -85,13 +85,35 @@ impl PlanRun<'_> {
                     self.spell(old)
                 )));
             }
-            TieReason::UsedObject | TieReason::Namesake(_) => return Ok(()),
+            TieReason::UsedObject => return self.refuse_if_user_is_protected(address),
+            TieReason::Namesake(_) => return Ok(()),
         };
 
         let text = format!("{description}; if this command stops before that round, {consequence}");
         self.results.warn(address, text);
         self.results.split.insert(description);
         Ok(())
+    }
+
+    /// Fails if a held resource with `prevent_destroy` uses an object that is destroyed now. It may
+    /// go with that object, and only the next round could tell.
+    fn refuse_if_user_is_protected(&self, destroyed: &Address) -> Result<(), RunError> {
+        let records = &self.results.records;
+        let uses = records.uses();
+        let is_protected = |user: &&Address| {
+            self.results.held.contains(*user)
+                && records.get(user).is_some_and(|it| it.prevent_destroy)
+        };
+        let Some(user) = uses.users_of([destroyed]).into_iter().find(is_protected) else {
+            return Ok(());
+        };
+
+        let error = RunError::failed(format!(
+            "{} has to be replaced, but {} uses it, has prevent_destroy, and can't be planned before that",
+            self.spell(destroyed),
+            self.spell(user)
+        ));
+        Err(error.with_advice("undo the change, or apply once without that protection"))
     }
 
     fn describe(&self, tie: &Tie) -> String {

@@ -27,12 +27,13 @@ pub(in crate::planner) async fn find_drift(
     let limit = options.drift_limit;
     let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
     let recorded = run.results.records.clone();
-    let mut planned = Vec::new();
+    let (mut planned, mut unread) = (Vec::new(), Vec::new());
     let found = match limit {
         Some(limit) => run.logged_refresh_expired(limit).await,
         None => run.logged_plan().await.map(|plan| {
             let report = DriftReport::of(&plan);
             planned = plan.changes;
+            unread = plan.postponed.awaiting_provider;
             (report, plan.warnings)
         }),
     };
@@ -43,6 +44,15 @@ pub(in crate::planner) async fn find_drift(
             _ => return Err(error),
         },
     };
+
+    if !unread.is_empty() && !report.is_drift() {
+        let error = RunError::failed(format!(
+            "these can't be checked for drift, because their provider waits for a change that is \
+             not applied: {}",
+            context.graph.list(Vec::from_iter(&unread))
+        ));
+        return Err(error.with_advice("apply that change first"));
+    }
 
     let planned = HashMap::<_, _>::from_iter(planned.iter().map(|it| (&it.address, it)));
     for drifted in report.changed.iter_mut().filter(|it| !it.gone) {

@@ -265,3 +265,72 @@ fn drift_is_called_recorded_only_if_it_is() {
     has(&estate.ends(0, "plan -refresh-only"), "has not recorded");
     has(&estate.ends(2, "drift"), "this drift is not recorded");
 }
+
+#[test]
+fn a_provider_with_a_timestamp_is_used_in_every_plan() {
+    let mut estate = applied_folder(
+        r#"provider "test" {; alias = "in"; token = "t"; endpoint = "at-${timestamp()}"; }
+        data "test_lookup" "names" {; provider = test.in; name = "names"; }
+        resource "test_thing" "a" {
+          count    = length([data.test_lookup.names.answer])
+          provider = test.in
+          name     = "a"
+        }"#,
+    );
+
+    estate.rules = json!([{"call": "read", "name": "a", "state": "null"}]);
+    has(&estate.ends(2, "plan -detailed-exitcode"), "1 to add");
+    estate.rules = json!([]);
+    has(&estate.ends(0, "destroy -auto-approve"), "1 destroyed");
+}
+
+#[test]
+fn an_answer_that_only_waits_for_its_provider_replaces_nothing() {
+    let estate = applied_folder(
+        r#"variable "v" { default = 1 }
+        resource "terraform_data" "release" { triggers_replace = var.v }
+        provider "test" {; alias = "in"; endpoint = "e"; token = terraform_data.release.id; }
+        data "test_lookup" "account" {; provider = test.in; name = "account"; }
+        resource "test_thing" "db" { name = data.test_lookup.account.answer }
+        resource "test_thing" "app" {; provider = test.in; name = "app"; }"#,
+    );
+
+    has(
+        &estate.ends(1, "drift -var v=2"),
+        "can't be checked for drift",
+    );
+    estate.forget();
+    let refusal = estate.ends(1, "apply -auto-approve -var v=2");
+    has(&refusal, "with -target: terraform_data.release");
+
+    estate.ends(
+        0,
+        "apply -auto-approve -var v=2 -target=terraform_data.release",
+    );
+    estate.ends(0, "apply -auto-approve -var v=2");
+    assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn a_round_does_not_destroy_what_a_protected_resource_uses() {
+    let estate = empty_folder();
+    write(
+        &estate,
+        r#"variable "v" { default = 1 }
+        resource "test_thing" "mount" { name = "mount${var.v}" }
+        resource "test_thing" "secret" {
+          for_each = toset([test_thing.mount.id])
+          name     = "secret"
+          lifecycle { prevent_destroy = true }
+        }"#,
+    );
+    estate.apply();
+    estate.apply();
+
+    estate.forget();
+    has(
+        &estate.ends(1, "apply -auto-approve -var v=2"),
+        "has prevent_destroy",
+    );
+    assert_eq!(estate.deeds(), [""; 0]);
+}
