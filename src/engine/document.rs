@@ -163,6 +163,11 @@ impl PlanDocument {
         self.plan().is_destroy()
     }
 
+    /// Returns true if it is the plan of a Terraform folder.
+    pub fn is_of_folder(&self) -> bool {
+        self.saved.inputs.terraform.is_some()
+    }
+
     /// Returns the result of the last check against the policies.
     pub fn verdict(&self) -> &Verdict {
         &self.verdict

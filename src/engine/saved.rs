@@ -34,7 +34,7 @@ use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
 use pravo_model::meta::Dialect;
 use pravo_model::policy::GrantedApprovals;
-use pravo_model::{CommandHints, Diagnostic, Event, Spelling};
+use pravo_model::{Address, CommandHints, Diagnostic, Event, Mode, RevisionMatch, Spelling};
 use pravo_plan::saved::{PlanPart, SavedPlanData, SelectionError};
 use pravo_plan::{Plan, PlanHeader, some_of};
 use pravo_store::{Locker, State};
@@ -114,6 +114,9 @@ fn apply_selection(
     })?;
 
     if saved.finished {
+        if context.is_folder() && request.options.sequence.is_none() && !request.is_closing {
+            refuse_if_changed_since(&context.as_planned(saved), &name, &saved.plan)?;
+        }
         let applied = request.already_applied(context, &name, &saved.plan);
         return request.catch_up(&context.as_planned(saved), applied);
     }
@@ -303,6 +306,31 @@ impl Request {
             context.emit(event);
         }
     }
+}
+
+/// Fails if others have changed what a plan has applied. To apply it again restores nothing, so
+/// that must not look like a success.
+fn refuse_if_changed_since(context: &Context, name: &str, plan: &Plan) -> Result<(), Error> {
+    let changes = plan
+        .changes
+        .iter()
+        .filter(|it| it.is_change() && it.mode == Mode::Managed);
+    let addresses = Vec::from_iter(changes.map(|it| it.address.clone()));
+    let records = context.wait(context.read_state()?.some_records(&addresses))?;
+
+    let has_changed = |address: &&Address| {
+        let found = records.get(*address).map(|it| it.at()).unwrap_or_default();
+        let expected = plan.expects.get(*address);
+        expected.is_some_and(|it| found.compare_to(it) != RevisionMatch::Same)
+    };
+    let changed = Vec::from_iter(addresses.iter().filter(has_changed));
+    if changed.is_empty() {
+        return Ok(());
+    }
+
+    let names = plan.spelling().few(changed, 10);
+    let reason = format!("{name} is applied already, and these have changed since: {names}");
+    Err(RunError::stale(true, &[reason], &context.command_hints()).into())
 }
 
 /// Loads the specification with the inputs of the plan, and starts a run if `current` still fits.

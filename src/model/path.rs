@@ -1,5 +1,6 @@
 //! Attribute paths such as `triggers["stage"]`, and their text form.
 
+use crate::Type;
 use crate::address::push_label;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -34,6 +35,26 @@ pub struct Reference {
 }
 
 impl AttributePath {
+    /// Returns the path with a key wherever a type has a map. CUE has the same labels for the
+    /// entries of a map and the attributes of an object.
+    #[must_use]
+    pub fn with_keys_of(mut self, mut kind: &Type) -> Self {
+        for step in &mut self.0 {
+            kind = match (kind, &*step) {
+                (Type::Map(inner), PathStep::Attribute(name) | PathStep::Key(name)) => {
+                    *step = PathStep::Key(name.clone());
+                    inner
+                }
+                (Type::List(inner) | Type::Set(inner), PathStep::Index(_)) => inner,
+                (Type::Object(all, _), PathStep::Attribute(name)) if all.contains_key(name) => {
+                    &all[name]
+                }
+                _ => break,
+            };
+        }
+        self
+    }
+
     /// Creates the path of a top-level attribute.
     pub fn attribute(name: impl Into<String>) -> Self {
         Self(vec![PathStep::Attribute(name.into())])

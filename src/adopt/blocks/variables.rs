@@ -216,7 +216,22 @@ impl Scope<'_> {
                 unmarked(&format!("the {mark} variable {name}")),
             );
         }
-        self.validations(block);
+
+        let is_from_environment = self.shared.job.inputs.from_environment.contains(name);
+        if is_from_environment && !is_secret && !is_ephemeral {
+            let text = format!("TF_VAR_{name} is no longer read, so its present value is copied.");
+            self.remark(block.line, "environment", text);
+        }
+
+        // The value of a secret is not known while conditions are evaluated.
+        let is_unknown = is_ephemeral && given.is_some() || is_secret && is_from_environment;
+        if !is_unknown {
+            self.validations(block);
+        } else if block.body.blocks().next().is_some() {
+            let text =
+                format!("the validation of {name} is left out, since its value is a secret.");
+            self.remark(block.line, "secret", text);
+        }
         text
     }
 

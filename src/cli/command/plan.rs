@@ -61,7 +61,12 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     let mut planned = context
         .project
         .plan(&plan_options(context, arguments))
-        .inspect_err(|_| context.reporter.end_progress())?;
+        .inspect_err(|error| {
+            context.reporter.end_progress();
+            if let Some(file) = &arguments.out {
+                remove_earlier_plan(context, file, error);
+            }
+        })?;
     context.reporter.preview(planned.as_document());
 
     if let Err(error) = planned.check() {
@@ -100,6 +105,23 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     };
     context.reporter.plan(&context.project, plan);
     Ok(code)
+}
+
+/// Removes the plan that a failed one was to replace, so that no script applies it instead.
+/// OpenTofu overwrites it too, unless it could not get its lock.
+fn remove_earlier_plan(context: &Context, file: &Path, error: &Error) {
+    let path = context.project.root().join(file);
+    let is_due = context.global.is_terraform
+        && !matches!(error, Error::Locked(_))
+        && path.is_file()
+        && context.project.saved_plan(file).is_ok();
+
+    if is_due && std::fs::remove_file(path).is_ok() {
+        context.ui.say(&format!(
+            "Removed the earlier plan in {}.\n",
+            file.display()
+        ));
+    }
 }
 
 fn is_in_configuration(root: &Path, file: &Path) -> bool {

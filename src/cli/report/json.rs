@@ -87,12 +87,23 @@ impl Reporter for JsonReporter {
         }
     }
 
-    fn plan(&self, _: &Project, plan: PlanDocument) {
-        let document = if self.redact {
+    fn plan(&self, project: &Project, plan: PlanDocument) {
+        let mut document = if self.redact {
             plan.to_json()
         } else {
             plan.to_json_with_secrets()
         };
+
+        // In its own folder, `show -json` prints Terraform's format. A rule that looks there for
+        // deletes must find them from any other directory too.
+        if plan.is_of_folder() && !self.has_typed_outputs {
+            let mut theirs = if self.redact {
+                plan.to_terraform_json(project)
+            } else {
+                plan.to_terraform_json_with_secrets(project)
+            };
+            document["resource_changes"] = theirs["resource_changes"].take();
+        }
         self.ui.result(&format!("{document:#}\n"));
     }
 

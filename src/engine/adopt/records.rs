@@ -183,7 +183,8 @@ fn lost_marks(
     let block = (job.schemas)(&record.origin.provider, category, &name.kind)?;
     let object = record.attributes.data(&block.implied_type()).ok()?;
     let mut ours = pravo_model::sensitive(&block, &object);
-    ours.extend(specification.sensitive_inputs(&address).paths);
+    let inputs = specification.sensitive_inputs(&address).paths.into_iter();
+    ours.extend(inputs.map(|it| it.with_keys_of(&block.implied_type())));
 
     // Terraform may mark a whole set or map where pravo marks the secret in it.
     let overlap =

@@ -47,8 +47,25 @@ impl Filter {
 
 /// Runs the command.
 pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
+    // An unset variable of the shell would otherwise select everything.
+    if context.global.is_terraform && filter.prefixes.iter().any(String::is_empty) {
+        return Err(Failure::new(
+            "an address is empty; leave it out to list all resources",
+        ));
+    }
+
     let state = context.project.state()?;
     let records = state.records()?;
+    if records.is_empty() && !state.exists() && context.global.is_terraform {
+        let text = format!(
+            "there is no state at {}, nor a state file",
+            state.location()
+        );
+        match context.global.compat_mode {
+            CompatMode::OpenTofu => return Err(Failure::new(text)),
+            CompatMode::Pravo => context.warn(&text),
+        }
+    }
 
     // As in Terraform, a whole address selects no other that only begins like it.
     let is_below = |record: &RecordedResource, prefix: &str| {

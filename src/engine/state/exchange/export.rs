@@ -5,12 +5,14 @@ use crate::error::Error;
 use crate::kind::StateAccess;
 use crate::kind::folder::link::take_over::{last_version, sync_of};
 use crate::kind::folder::link::{ExportContents, pulled_version};
+use crate::schemas::Schemas;
 use crate::state::StateEditor;
 use crate::storage::Storage;
 use crate::tfstate;
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, Mode, Outputs, json};
+use pravo_model::{AttributePath, Record};
 use pravo_store::State;
 use std::io::{self, Write};
 use std::path::Path;
@@ -44,11 +46,14 @@ impl StateEditor {
         }
         let state = Storage::existing(opened.state)?;
         let ExportContents {
-            records,
+            mut records,
             outputs,
             tfstate_extras,
         } = ExportContents::read(context, &state, next_stamp(context, &state)?)?;
         context.storage.refuse_during_apply(&state, "apply")?;
+        if !context.is_folder() {
+            mark_keys_of_maps(context, &mut records);
+        }
 
         let records = Vec::from_iter(&records);
         let tfstate::Export {
@@ -170,4 +175,26 @@ fn write_new(path: &Path, text: &str) -> io::Result<()> {
     file.as_file().sync_all()?;
     file.persist_noclobber(path)?;
     Ok(())
+}
+
+/// Writes the sensitive paths of CUE as Terraform does, which ignores any other spelling.
+fn mark_keys_of_maps(context: &Context, records: &mut [Record]) {
+    let mut schemas = Schemas::new(context);
+    for record in records
+        .iter_mut()
+        .filter(|it| !it.extras.sensitive.is_empty())
+    {
+        let origin = &record.origin;
+        let Some(schema) = schemas.of(&origin.provider, record.mode, &origin.type_name) else {
+            continue;
+        };
+
+        let kind = schema.block.implied_type();
+        let paths = record
+            .extras
+            .sensitive
+            .iter()
+            .filter_map(|it| AttributePath::parse(it));
+        record.extras.sensitive = paths.map(|it| it.with_keys_of(&kind).to_string()).collect();
+    }
 }
