@@ -5,12 +5,16 @@ use super::together::succeeded;
 use pravo_test_bucket::BUCKET;
 use std::error::Error;
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
 
 pub const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 pub const PEER: &str = "tofu";
+
+/// The variable that names a file, to which the released plugins then log each call.
+pub const CALLS_LOG: &str = "BENCH_CALLS_LOG";
 
 /// Returns the directory of the released plugins, if they are to be used.
 #[expect(
@@ -159,12 +163,24 @@ fn cli_config() -> std::io::Result<String> {
         let file = format!("terraform-provider-{name}");
         if plugins.join(&file).exists() && !package.join(&file).exists() {
             fs::create_dir_all(&package)?;
-            fs::copy(plugins.join(&file), package.join(&file))?;
+            fs::copy(plugins.join(&file), package.join("plugin"))?;
+            fs::write(package.join(&file), launcher())?;
+            fs::set_permissions(package.join(&file), fs::Permissions::from_mode(0o755))?;
         }
     }
     Ok(format!(
         "provider_installation {{\n filesystem_mirror {{ path = {mirror:?} }}\n}}\n"
     ))
+}
+
+/// Returns the script that starts a released plugin, and sends its log to [`CALLS_LOG`].
+fn launcher() -> String {
+    format!(
+        r#"#!/bin/sh
+[ -n "${CALLS_LOG}" ] || exec "${{0%/*}}/plugin"
+TF_LOG_SDK_PROTO=trace TF_LOG_SDK_FRAMEWORK=off exec "${{0%/*}}/plugin" 2>> "${CALLS_LOG}"
+"#
+    )
 }
 
 /// Returns the line of CUE that keeps a state in the bucket of an endpoint.

@@ -1,10 +1,12 @@
-//! Times the first plan after an edit, for edits that replace ever more resources.
+//! Times the first plan after an edit and counts its calls to the provider, for edits that replace
+//! ever more resources.
 
 use crate::Result;
 use crate::chart::{Panel, Series, grouped};
 use crate::common::estate;
 use crate::common::process::{earlier, middle, once};
-use crate::common::root::{PEER, PRAVO, Root, peer};
+use crate::common::root::{CALLS_LOG, PEER, PRAVO, Root, peer, released_plugins};
+use crate::common::together::succeeded;
 use std::time::Instant;
 
 const REACHES: [usize; 5] = [1, 10, 100, 1000, 10_000];
@@ -15,8 +17,17 @@ const MAX_FOR_OTHERS: usize = 10_000;
 /// A plan is repeated up to five times, until its runs have taken this many seconds.
 const SECONDS_FOR_RUNS: f64 = 6.0;
 
-pub fn run(sizes: &[usize]) -> Result<Panel> {
-    let mut series = Vec::new();
+/// The figures of one plan.
+struct Plan {
+    reach: usize,
+    calls: usize,
+    seconds: f64,
+}
+
+pub fn run(sizes: &[usize]) -> Result<Vec<Panel>> {
+    released_plugins().ok_or("only a released plugin logs its calls; set PRAVO_BENCH_PLUGINS")?;
+
+    let (mut calls, mut times) = (Vec::new(), Vec::new());
     for (colour, size) in sizes.iter().copied().enumerate() {
         let mut programs = vec![("pravo", PRAVO)];
         if size <= MAX_FOR_OTHERS {
@@ -27,24 +38,31 @@ pub fn run(sizes: &[usize]) -> Result<Panel> {
         }
 
         for (name, program) in programs {
-            series.push(Series {
-                name: format!("{name}, {}", grouped(size)),
+            let plans = measure(name, program, size)?;
+            let series = |figure: fn(&Plan) -> f64| Series {
+                name: format!("{name}, of {}", grouped(size)),
                 colour,
                 is_peer: program == PEER,
-                points: measure(name, program, size)?,
-            });
+                points: plans.iter().map(|it| (it.reach, figure(it))).collect(),
+            };
+            calls.push(series(|plan| plan.calls as f64));
+            times.push(series(|plan| plan.seconds));
         }
     }
 
-    Ok(Panel {
-        title: "A plan after an edit, by size of the estate",
+    let panel = |title, y, series| Panel {
+        title,
         x: "resources that the edit replaces",
-        y: "seconds",
+        y,
         series,
-    })
+    };
+    Ok(vec![
+        panel("The calls of a plan", "calls to the provider", calls),
+        panel("Its time", "seconds", times),
+    ])
 }
 
-fn measure(name: &str, program: &str, size: usize) -> Result<Vec<(usize, f64)>> {
+fn measure(name: &str, program: &str, size: usize) -> Result<Vec<Plan>> {
     let text = estate::with_defaults(size, program == PEER);
     let root = Root::new(program, &text, None)?;
     let created = once(&mut root.command("apply -auto-approve"), &[0])?;
@@ -61,13 +79,19 @@ fn measure(name: &str, program: &str, size: usize) -> Result<Vec<(usize, f64)>> 
         println!("a plan that reaches 10 needs {peak:.0} MiB");
     }
 
-    let mut points = Vec::new();
+    let mut plans = Vec::new();
     for reach in REACHES.into_iter().filter(|reach| *reach <= size) {
-        let seconds = time_plan(&root, &edited(&text, reach), reach)?;
-        println!("reach {reach:>6} {seconds:>9.3} s");
-        points.push((reach, seconds));
+        let text = edited(&text, reach);
+        let seconds = time_plan(&root, &text, reach)?;
+        let calls = count_calls(&root, &text)?;
+        println!("reach {reach:>6} {seconds:>9.3} s {calls:>7} calls");
+        plans.push(Plan {
+            reach,
+            calls,
+            seconds,
+        });
     }
-    Ok(points)
+    Ok(plans)
 }
 
 /// Edits one machine, or networks that each have nine dependents.
@@ -92,4 +116,14 @@ fn time_plan(root: &Root, text: &str, reach: usize) -> Result<f64> {
         }
     }
     Ok(middle(runs))
+}
+
+/// Counts the calls in the plugin's own log. That takes a further plan, since logging is slow.
+fn count_calls(root: &Root, text: &str) -> Result<usize> {
+    root.write(text)?;
+    let log = tempfile::NamedTempFile::new()?;
+    succeeded(&root.command("plan").env(CALLS_LOG, log.path()).output()?)?;
+
+    let logged = std::fs::read_to_string(log.path())?;
+    Ok(logged.matches(r#""@message":"Received request""#).count())
 }

@@ -33,7 +33,7 @@ pub fn ran_one_shape() -> bool {
 }
 
 /// Measures each shape at each size, in a process of its own for the peak of its memory.
-pub fn run(sizes: &[usize]) -> Result<Panel> {
+pub fn run(sizes: &[usize]) -> Result<Vec<Panel>> {
     let mut series = Vec::new();
     for (colour, size) in sizes.iter().enumerate() {
         for (name, _) in SHAPES {
@@ -55,12 +55,12 @@ pub fn run(sizes: &[usize]) -> Result<Panel> {
         }
     }
 
-    Ok(Panel {
+    Ok(vec![Panel {
         title: "The engine alone",
         x: "nodes that the change reaches",
         y: "seconds",
         series,
-    })
+    }])
 }
 
 /// Reads the reach and the seconds from a row of the table.

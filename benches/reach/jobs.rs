@@ -24,7 +24,7 @@ enum Start {
     InQueueOfNewest,
 }
 
-pub fn run(counts: &[usize]) -> Result<Panel> {
+pub fn run(counts: &[usize]) -> Result<Vec<Panel>> {
     let mut series = vec![measure("pravo", PRAVO, Start::AtOnce, counts)?];
     if let Some(peer) = peer() {
         let mut counts = counts.to_vec();
@@ -37,12 +37,12 @@ pub fn run(counts: &[usize]) -> Result<Panel> {
             series.push(measure(name, peer, start, &counts)?);
         }
     }
-    Ok(Panel {
+    Ok(vec![Panel {
         title: "Many jobs on one state",
         x: "commits whose jobs start at once",
         y: "commits a minute",
         series,
-    })
+    }])
 }
 
 fn measure(name: &str, program: &str, start: Start, counts: &[usize]) -> Result<Series> {

@@ -1,4 +1,4 @@
-//! Measures how the cost of a change follows its reach, and draws that as a chart.
+//! Measures how the cost of a change follows its reach, and draws a chart of each part.
 //!
 //! `cargo bench --bench reach [-- PART… SIZE…]`. The parts are `edits`, `engine`, `jobs` and
 //! `branches`; without any, all of them run. `PRAVO_BENCH_PLUGINS` names a directory with the
@@ -35,16 +35,14 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 type Part = (
     &'static str,
     &'static [usize],
-    fn(&[usize]) -> Result<Panel>,
+    fn(&[usize]) -> Result<Vec<Panel>>,
 );
 
 const PARTS: [Part; 3] = [
-    ("edits", &[1000, 10_000, 100_000], edits::run),
+    ("edits", &[1000, 10_000], edits::run),
     ("engine", &[1000, 100_000, 1_000_000], engine::run),
     ("jobs", &[1, 4, 16, 64], jobs::run),
 ];
-
-const CHART: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/reach.svg");
 
 fn main() -> Result<()> {
     if ran_one() || engine::ran_one_shape() {
@@ -56,16 +54,12 @@ fn main() -> Result<()> {
         branches::run()?;
     }
 
-    let mut panels = Vec::new();
     for (name, usual, run) in PARTS {
         if runs_all || is_named(name) {
-            panels.push(run(&sizes(usual))?);
+            let file = format!("{}/{name}.svg", env!("CARGO_TARGET_TMPDIR"));
+            std::fs::write(&file, chart::svg(&run(&sizes(usual))?)?)?;
+            println!("\nThe chart is in {file}");
         }
-    }
-
-    if !panels.is_empty() {
-        std::fs::write(CHART, chart::svg(&panels)?)?;
-        println!("\nThe chart is in {CHART}");
     }
     Ok(())
 }
