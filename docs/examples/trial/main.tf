@@ -13,7 +13,7 @@ variable "name" {
 
 variable "port" {
   description = "The one value that the trial changes."
-  default     = 80
+  type        = number
 }
 
 provider "aws" {
@@ -21,8 +21,6 @@ provider "aws" {
     tags = { Name = var.name }
   }
 }
-
-data "aws_caller_identity" "you" {}
 
 resource "aws_vpc" "main" {
   cidr_block = "10.99.0.0/16"
@@ -53,8 +51,4 @@ resource "aws_ssm_parameter" "port" {
   type  = "String"
   tier  = "Standard"
   value = var.port
-}
-
-output "account" {
-  value = data.aws_caller_identity.you.account_id
 }

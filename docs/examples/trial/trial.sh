@@ -4,47 +4,164 @@
 set -euo pipefail
 
 peer=${1:-tofu}
-for program in "$peer" pravo; do
+for program in "$peer" pravo git; do
   command -v "$program" > /dev/null || { echo "Error: $program is not on the path" >&2; exit 1; }
 done
 
+# The caller's settings could select another state, or change a plan. Those that find providers stay.
+for name in $(compgen -e); do
+  case $name in
+    TF_CLI_CONFIG_FILE | TF_TOKEN_* | PRAVO_OFFLINE) ;;
+    TF_* | PRAVO_* | GIT_*) unset "$name" ;;
+  esac
+done
+
+example=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
-cp "$(dirname "$0")/main.tf" "$work"
-cd "$work"
-export TF_VAR_name=pravo-trial-$RANDOM$RANDOM
+name=pravo-trial-$RANDOM-$RANDOM-$RANDOM
+export TF_PLUGIN_CACHE_DIR=$work/plugins PRAVO_CACHE_DIR=$work/cache
+export TF_CLI_ARGS_{init,plan,apply,destroy}=-no-color
+export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
 TIMEFORMAT='That took %1R seconds.'
 
+# All output passes through a tee that outlives signals and a closed pipe. So printing can't end the cleanup.
+mkfifo "$work/output"
+(trap '' HUP INT PIPE QUIT TERM && exec tee "$work/log" < "$work/output" 2> /dev/null) &
+relay=$!
+exec > "$work/output" 2>&1
+
+passed_steps=
+current_step=
+region=unknown
+has_migrated=false
+branch_jobs=
+
+git() {
+  command git -c user.name=trial -c user.email=trial@example.com "$@"
+}
+
+# Notes the running step as passed, and begins the next one, if any.
 step() {
-  printf '\n=== %s\n' "$1"
+  [ -z "$current_step" ] || passed_steps+="passed: $current_step ($((SECONDS - step_start)) s)"$'\n'
+  current_step=${1:-}
+  step_start=$SECONDS
+  [ -z "$current_step" ] || printf '\n=== %s\n' "$current_step"
 }
 
-# pravo goes first, since it may know an object that a failed apply has not published.
+set_port() {
+  printf 'name = "%s"\nport = %s\n' "$name" "$1" > terraform.tfvars
+  git add .
+  git commit -qm "Use port $1"
+}
+
+# Destroys what the states know. pravo goes first, since it may know an object that it has not published.
+destroy_objects() {
+  local code=0
+  cd "$work/main" || return 1
+  if "$has_migrated"; then pravo destroy -auto-approve -summary || code=1; fi
+
+  # Nothing else runs any more, so a lock can only be that of an interrupted command.
+  "$peer" destroy -auto-approve -lock=false || code=1
+  return "$code"
+}
+
+# Asks AWS itself, since an empty state proves nothing. The bucket goes only if nothing else is left.
+destroy_bucket() {
+  cd "$work/support" || return 1
+  "$peer" apply -refresh-only -auto-approve > /dev/null || return 1
+  "$peer" output -raw left > "$work/left" || return 1
+  [ ! -s "$work/left" ] || return 1
+  "$peer" destroy -auto-approve > /dev/null
+}
+
+# Runs a command in a process group of its own, which another Ctrl-C does not reach.
+undisturbed() {
+  set -m
+  "$@" < /dev/null &
+  set +m
+  wait $!
+}
+
+report() {
+  printf '\n=== The report, which you can paste into an issue\n'
+  {
+    echo "$(pravo version | head -n 1), $("$peer" version | head -n 1), $(uname -sm), region $region"
+    printf %s "$passed_steps"
+    if [ -n "$current_step" ]; then
+      echo "failed: $current_step"
+      sed -n "/^=== ${current_step%%.*}\./,/^=== Cleaning up/p" "$work/log" | sed '$d' | tail -n 20
+    fi
+    echo "$1"
+  } | sed -E 's/[0-9]{12}/ACCOUNT/g'
+}
+
 clean_up() {
-  local code=$?
-  step "Cleaning up"
-  if [ -d pravo.state ]; then
-    pravo destroy -auto-approve || code=1
+  local code=$? has_destroyed=true
+  trap '' INT QUIT TERM
+  set +e
+  for job in $branch_jobs; do wait "$job"; done
+  printf '\n=== Cleaning up\n'
+
+  if [ -d "$work/main/.terraform" ]; then undisturbed destroy_objects || has_destroyed=false; fi
+  if [ -s "$work/support/terraform.tfstate" ] && ! undisturbed destroy_bucket; then
+    report "failed: cleaning up"
+    if [ -s "$work/left" ]; then echo "AWS still has: $(cat "$work/left")"; fi
+    echo "The trial has failed, and objects named $name may be left. To remove those that a state knows, run:"
+    echo "  $peer -chdir=$work/main destroy && $peer -chdir=$work/support destroy"
+    finish 1
   fi
 
-  if [ -s terraform.tfstate ] && ! "$peer" destroy -auto-approve; then
-    echo "Objects named $TF_VAR_name may be left. To remove them, run:" >&2
-    echo "  $peer -chdir=$work destroy -var name=$TF_VAR_name" >&2
-    exit 1
-  fi
-
+  if "$has_destroyed"; then report "passed: cleaning up"; else report "failed: a destroy, but AWS has nothing left"; fi
   rm -rf "$work"
-  if [ "$code" -eq 0 ]; then echo "The trial has passed."; else echo "The trial has stopped early."; fi
-  exit "$code"
+  if [ "$code" -eq 0 ] && "$has_destroyed"; then
+    echo "The trial has passed."
+    finish 0
+  fi
+  echo "The trial has stopped early, and has left nothing."
+  finish $((code ? code : 1))
 }
-trap clean_up EXIT
-trap 'exit 130' INT TERM
 
-step "1. $peer creates the objects in $work"
+# Exits once all output is printed.
+finish() {
+  exec > /dev/null 2>&1
+  wait "$relay"
+  exit "$1"
+}
+
+trap clean_up EXIT
+trap 'exit 130' INT QUIT TERM
+# A closed terminal would kill an apply halfway. So the trial goes on to its end.
+trap '' HUP
+
+step "1. $peer creates a bucket, and twelve objects whose state lies in it"
+mkdir "$work/plugins" "$work/support" "$work/main"
+cd "$work/support"
+cp "$example/support/main.tf" .
+echo "name = \"$name\"" > terraform.tfvars
 "$peer" init
 "$peer" apply
+region=$("$peer" output -raw region)
+
+cd "$work/main"
+cp "$example/main.tf" ../support/.terraform.lock.hcl .
+printf '.terraform/\ntheirs.*\n' > .gitignore
+cat > backend.tf << END
+terraform {
+  backend "s3" {
+    bucket       = "$name"
+    key          = "trial.tfstate"
+    region       = "$region"
+    use_lockfile = true
+  }
+}
+END
+git init -q -b main
+set_port 80
+"$peer" init
+"$peer" apply -auto-approve
 
 step "2. Both tools plan a new port"
-export TF_VAR_port=443
+set_port 443
 time "$peer" plan -out theirs.plan > /dev/null
 "$peer" show -json theirs.plan > theirs.json
 pravo init
@@ -53,8 +170,41 @@ time pravo plan -compare theirs.json
 step "3. A quick plan gives the same changes"
 time pravo plan -minimal-refresh -compare theirs.json
 
-step "4. pravo applies them"
+step "4. pravo checks the locks of the bucket, migrates the state, and applies"
+pravo state check-store
+has_migrated=true
 pravo apply -auto-approve -minimal-refresh -summary
 
-step "5. $peer finds nothing left to do"
+step "5. pravo downloads the provider for two branches, which apply at once"
+mkdir "$work/downloads"
+for branch in ann bob; do
+  git worktree add -q -b "$branch" "../$branch" main
+  cat > "../$branch/$branch.tf" << END
+resource "aws_ssm_parameter" "$branch" {
+  name  = "/\${var.name}/$branch"
+  type  = "String"
+  tier  = "Standard"
+  value = "$branch"
+}
+END
+  git -C "../$branch" add .
+  git -C "../$branch" commit -qm "Add a parameter"
+  TF_PLUGIN_CACHE_DIR=$work/downloads pravo -C "../$branch" init
+done
+
+for branch in ann bob; do
+  pravo -C "../$branch" apply -base main -auto-approve -summary &
+  branch_jobs+=" $!"
+done
+for job in $branch_jobs; do wait "$job"; done
+branch_jobs=
+git merge -q --no-edit ann bob
+
+step "6. $peer finds nothing left to do, and applies another port"
 "$peer" plan -detailed-exitcode
+set_port 8443
+"$peer" apply -auto-approve
+
+step "7. pravo finds nothing left to do"
+pravo plan -detailed-exitcode
+step

@@ -50,32 +50,56 @@ fn the_example_is_created_edited_repaired_and_destroyed() {
     assert_eq!(left, "[]");
 }
 
+/// Runs the trial with the programs in `bin` first on the path, and another workspace selected.
+#[track_caller]
+fn trial(example: &Example, code: i32, peer: &str) -> String {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples/trial/trial.sh");
+    let line = format!(
+        "mkdir -p tmp bin; chmod -R +x bin; echo yes | \
+         PATH=$PWD/bin:$PATH TMPDIR=$PWD/tmp TF_WORKSPACE=prod bash '{script}' {peer}"
+    );
+    example.run(code, "sh", &["-c", &line])
+}
+
+/// Returns a script that runs a program, except for one of its commands.
+fn stand_in(program: &str, command: &str, instead: &str) -> String {
+    format!("#!/bin/sh\n[ $1 = {command} ] || exec '{program}' \"$@\"\n{instead}\n")
+}
+
 #[test]
 #[ignore = "needs a mock of AWS; `.ci/clouds aws` runs it"]
-fn the_trial_compares_both_tools_and_leaves_nothing_behind() {
+fn the_trial_passes_only_if_nothing_is_left() {
     let example = example("trial");
-    let trial = |code, peer: &str| {
-        let line = format!("mkdir -p tmp; echo yes | TMPDIR=$PWD/tmp bash trial.sh {peer}");
-        let printed = example.run(code, "sh", &["-c", &line]);
-
-        let named = "Filters=[{'Name': 'tag:Name', 'Values': ['pravo-trial-*']}]";
-        let vpcs = format!("client('ec2').describe_vpcs({named})['Vpcs']");
-        assert_eq!(ask(&example, &vpcs), "[]");
-        has(&printed, "12 added");
-        printed
-    };
+    let named = "Filters=[{'Name': 'tag:Name', 'Values': ['pravo-trial-*']}]";
+    let vpcs = format!("client('ec2').describe_vpcs({named})['Vpcs']");
+    let left = format!("{vpcs} + client('s3').list_buckets()['Buckets']");
 
     let tofu = provided("PRAVO_TEST_TOFU");
-    let printed = trial(0, &tofu);
+    let printed = trial(&example, 0, &tofu);
     assert_eq!(printed.matches("changes agree").count(), 2, "{printed}");
     has(&printed, "1 added, 1 changed, 1 destroyed");
-    has(&printed, "The trial has passed.");
+    has(&printed, "is safe to lock");
+    assert_eq!(ask(&example, &left), "[]");
 
-    // This peer fails after it has created the objects.
-    let failing = format!("#!/bin/sh\n[ $1 != plan ] && exec '{tofu}' \"$@\"");
-    example.world.write("failing", failing);
-    example.run(0, "chmod", &["+x", "failing"]);
-    has(&trial(1, "$PWD/failing"), "The trial has stopped early.");
+    let (_, report) = printed.split_once("=== The report").unwrap();
+    assert_eq!(report.matches("passed: ").count(), 8, "{report}");
+    has(report, "The trial has passed.");
+
+    // This peer fails its first plan, with the number of the account. Its destroy only forgets.
+    let forgetful = format!("'{tofu}' state rm -lock=false $('{tofu}' state list)");
+    example
+        .world
+        .write("bin/forgetful", stand_in(&tofu, "destroy", &forgetful));
+    let failing = "echo denied for 123456789012 >&2; exit 1";
+    example
+        .world
+        .write("bin/failing", stand_in("forgetful", "plan", failing));
+
+    let printed = trial(&example, 1, "failing");
+    let (_, report) = printed.split_once("=== The report").unwrap();
+    has(report, "failed: 2.");
+    has(report, "denied for ACCOUNT");
+    has(report, "AWS still has: vpc-");
 }
 
 fn create(example: &Example) {
