@@ -5,13 +5,9 @@ on:
   push:
     branches: [main]
   schedule:
-    # New advisories appear without a commit.
+    # New advisories and lints appear without a commit.
     - cron: "23 4 * * 1"
   workflow_call:
-    inputs:
-      toolchain:
-        description: The version of Rust, in place of the newest.
-        type: string
 
 permissions:
   contents: read
@@ -20,6 +16,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+# Pushes and releases use a fixed version of Rust, so that a new lint can't fail them. The weekly run tries the newest.
 jobs:
   linux:
     name: ${{ matrix.part }}
@@ -30,7 +27,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 75
     env:
-      RUSTUP_TOOLCHAIN: ${{ inputs.toolchain || 'stable' }}
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
@@ -54,7 +51,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     env:
-      RUSTUP_TOOLCHAIN: ${{ inputs.toolchain || 'stable' }}
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
@@ -68,9 +65,11 @@ jobs:
     if: github.ref_type != 'tag'
     runs-on: macos-latest
     timeout-minutes: 90
+    env:
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
     steps:
       - uses: actions/checkout@v7
-      - run: rustup toolchain install stable --profile minimal
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --workspace --locked --no-fail-fast
 

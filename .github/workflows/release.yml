@@ -7,12 +7,10 @@ on:
 permissions:
   contents: read
 
-# A release uses a fixed version of Rust, so that a new lint can't fail it. Raise both together.
+# Raise the version of Rust together with that of ci.yml.
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
-    with:
-      toolchain: 1.95.0
   archive:
     strategy:
       matrix:
