@@ -34,7 +34,7 @@ passed_steps=
 current_step=
 region=unknown
 has_migrated=false
-branch_jobs=
+running_jobs=
 
 git() {
   command git -c user.name=trial -c user.email=trial@example.com "$@"
@@ -68,18 +68,37 @@ destroy_objects() {
 # Asks AWS itself, since an empty state proves nothing. The bucket goes only if nothing else is left.
 destroy_bucket() {
   cd "$work/support" || return 1
-  "$peer" apply -refresh-only -auto-approve > /dev/null || return 1
-  "$peer" output -raw left > "$work/left" || return 1
+
+  # A listing may lag behind a delete.
+  for pause in 0 5; do
+    sleep "$pause"
+    "$peer" apply -refresh-only -auto-approve > /dev/null || return 1
+    "$peer" output -raw left > "$work/left" || return 1
+    [ -s "$work/left" ] || break
+  done
   [ ! -s "$work/left" ] || return 1
   "$peer" destroy -auto-approve > /dev/null
 }
 
-# Runs a command in a process group of its own, which another Ctrl-C does not reach.
-undisturbed() {
+# Starts a command in a process group of its own. A second Ctrl-C would kill an apply, and lose its objects.
+start() {
   set -m
   "$@" < /dev/null &
   set +m
-  wait $!
+  running_jobs+=" $!"
+}
+
+# Waits for the commands that were started, and fails if one of them has.
+wait_for_jobs() {
+  local job code=0
+  for job in $running_jobs; do wait "$job" || code=$?; done
+  running_jobs=
+  return "$code"
+}
+
+undisturbed() {
+  start "$@"
+  wait_for_jobs
 }
 
 report() {
@@ -92,15 +111,15 @@ report() {
       sed -n "/^=== ${current_step%%.*}\./,/^=== Cleaning up/p" "$work/log" | sed '$d' | tail -n 20
     fi
     echo "$1"
-  } | sed -E 's/[0-9]{12}/ACCOUNT/g'
+  } | sed -E 's/arn:aws[^ ]*:(iam|sts):[^ ]*/YOUR-ARN/g; s/[0-9]{12}/ACCOUNT/g'
 }
 
 clean_up() {
   local code=$? has_destroyed=true
   trap '' INT QUIT TERM
   set +e
-  for job in $branch_jobs; do wait "$job"; done
-  printf '\n=== Cleaning up\n'
+  printf '\n=== Cleaning up, once the running command has ended\n'
+  wait_for_jobs
 
   if [ -d "$work/main/.terraform" ]; then undisturbed destroy_objects || has_destroyed=false; fi
   if [ -s "$work/support/terraform.tfstate" ] && ! undisturbed destroy_bucket; then
@@ -158,7 +177,7 @@ END
 git init -q -b main
 set_port 80
 "$peer" init
-"$peer" apply -auto-approve
+undisturbed "$peer" apply -auto-approve
 
 step "2. Both tools plan a new port"
 set_port 443
@@ -173,7 +192,7 @@ time pravo plan -minimal-refresh -compare theirs.json
 step "4. pravo checks the locks of the bucket, migrates the state, and applies"
 pravo state check-store
 has_migrated=true
-pravo apply -auto-approve -minimal-refresh -summary
+undisturbed pravo apply -auto-approve -minimal-refresh -summary
 
 step "5. pravo downloads the provider for two branches, which apply at once"
 mkdir "$work/downloads"
@@ -193,17 +212,15 @@ END
 done
 
 for branch in ann bob; do
-  pravo -C "../$branch" apply -base main -auto-approve -summary &
-  branch_jobs+=" $!"
+  start pravo -C "../$branch" apply -base main -auto-approve -summary
 done
-for job in $branch_jobs; do wait "$job"; done
-branch_jobs=
+wait_for_jobs
 git merge -q --no-edit ann bob
 
 step "6. $peer finds nothing left to do, and applies another port"
 "$peer" plan -detailed-exitcode
 set_port 8443
-"$peer" apply -auto-approve
+undisturbed "$peer" apply -auto-approve
 
 step "7. pravo finds nothing left to do"
 pravo plan -detailed-exitcode

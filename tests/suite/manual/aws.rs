@@ -90,7 +90,7 @@ fn the_trial_passes_only_if_nothing_is_left() {
     example
         .world
         .write("bin/forgetful", stand_in(&tofu, "destroy", &forgetful));
-    let failing = "echo denied for 123456789012 >&2; exit 1";
+    let failing = "echo denied for arn:aws:sts::123456789012:user/ann in 123456789012 >&2; exit 1";
     example
         .world
         .write("bin/failing", stand_in("forgetful", "plan", failing));
@@ -98,7 +98,7 @@ fn the_trial_passes_only_if_nothing_is_left() {
     let printed = trial(&example, 1, "failing");
     let (_, report) = printed.split_once("=== The report").unwrap();
     has(report, "failed: 2.");
-    has(report, "denied for ACCOUNT");
+    has(report, "denied for YOUR-ARN in ACCOUNT");
     has(report, "AWS still has: vpc-");
 }
 
