@@ -45,6 +45,10 @@ struct Declared {
     repetition: Repetition,
     /// The key that a single instance had before, and the one that it gets.
     implied_move: Option<(Option<Step>, Option<Step>)>,
+    /// The paths of calls by which `moved` blocks name one of its instances. In those instances of
+    /// its module, such a block takes the place of the implied move.
+    #[serde(default)]
+    named_through: Vec<Vec<Segment>>,
     /// The settings for an instance that it no longer has, unless they depend on the instance.
     lifecycle: Option<RecordedLifecycle>,
 }
@@ -141,20 +145,21 @@ impl Moves {
             Declared {
                 repetition,
                 implied_move,
+                named_through: Vec::new(),
                 lifecycle,
             },
         );
     }
 
     fn add(&mut self, prefix: &str, rule: Rule) -> Result<()> {
-        // A block that names an instance takes the place of the implied move.
         for address in [&rule.from, &rule.to] {
             if !rule.keeps_key()
+                && let Some((_, calls)) = address.split_last()
                 && let Some(block) = self
                     .blocks
                     .get_mut(&(prefix.to_owned() + &without_keys(address)))
             {
-                block.implied_move = None;
+                block.named_through.push(calls.to_vec());
             }
         }
 
@@ -223,6 +228,8 @@ impl Moves {
     /// Returns the future of the resource that is recorded under a name.
     pub fn fate(&self, name: &InstanceName) -> Fate {
         let mut address = self.after_moves(name);
+        while self.make_implied_move(&mut address) {}
+
         let mut lifecycle = None;
         for end in 0..address.len() {
             let block = without_keys(&address[..=end]);
@@ -233,15 +240,9 @@ impl Moves {
                 });
             }
 
-            let Some(declared) = self.blocks.get(&block) else {
-                continue;
-            };
-            if let Some((old, new)) = &declared.implied_move
-                && address[end].key == *old
+            if let Some(declared) = self.blocks.get(&block)
+                && !address[end].is_module()
             {
-                address[end].key.clone_from(new);
-            }
-            if !address[end].is_module() {
                 lifecycle = declared.lifecycle;
             }
         }
@@ -260,15 +261,36 @@ impl Moves {
             .get(&without_keys(&self.after_moves(name)))
     }
 
-    /// Returns the address that the `moved` blocks give a resource.
+    /// Returns the address that the last of the `moved` blocks gives a resource. An implied move
+    /// may lead to such a block.
     fn after_moves(&self, name: &InstanceName) -> Vec<Segment> {
-        let mut address = segments(name);
-        let mut used = Vec::new();
-        while let Some(rule) = self.rule_for(&address, &used) {
-            rule.apply(&mut address);
-            used.push(rule.place);
+        let mut moved = segments(name);
+        let (mut address, mut used) = (moved.clone(), Vec::new());
+        loop {
+            if let Some(rule) = self.rule_for(&address, &used) {
+                rule.apply(&mut address);
+                used.push(rule.place);
+                moved.clone_from(&address);
+            } else if !self.make_implied_move(&mut address) {
+                return moved;
+            }
         }
-        address
+    }
+
+    /// Makes the outermost implied move of an address. Returns false if it has none.
+    fn make_implied_move(&self, address: &mut [Segment]) -> bool {
+        for end in 0..address.len() {
+            let (calls, key) = (&address[..end], &address[end].key);
+            if let Some(declared) = self.blocks.get(&without_keys(&address[..=end]))
+                && let Some((old, new)) = &declared.implied_move
+                && key == old
+                && !declared.named_through.iter().any(|it| calls.ends_with(it))
+            {
+                address[end].key.clone_from(new);
+                return true;
+            }
+        }
+        false
     }
 
     /// Says why a recorded resource is not declared, unless its block is simply gone.
@@ -302,7 +324,9 @@ impl Moves {
             (Repetition::ForEach, Some(Step::Field(key))) => {
                 format!("the key {key:?} is not in for_each")
             }
-            (Repetition::Count, None) => "count is 0".to_owned(),
+            (Repetition::Count, None) if self.make_implied_move(&mut address.clone()) => {
+                "count is 0".to_owned()
+            }
             (Repetition::Count, _) => "its block has count now".to_owned(),
             (Repetition::ForEach, _) => "its block has for_each now".to_owned(),
             (_, Some(_)) => "its block has no count or for_each any more".to_owned(),
