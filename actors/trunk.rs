@@ -79,6 +79,8 @@ pub struct TrunkOptions {
     pub allows_older: bool,
     /// `-allow-skipped`: a conflict with a skipped commit is only a warning.
     pub allows_skipped: bool,
+    /// True with `-replace`. That work is in no commit, so no newer job takes it over.
+    pub replaces: bool,
 }
 
 /// Compares this job with others.
@@ -261,6 +263,17 @@ impl<'a> JobOrder<'a> {
         if let Some(reason) = self.why_not_contained(newer) {
             let summary = format!("job {own} has a lower number than {other}, but {reason}");
             let help = "if that number was too high, run the newest job once with -allow-older";
+            return Err(job_order_error(
+                Diagnostic::error(summary).with_help(help),
+                codes::OLDER_COMMIT,
+            ));
+        }
+
+        if self.trunk.replaces {
+            let summary = format!(
+                "job {own} is superseded by {other}, which does not take over its -replace"
+            );
+            let help = "run the newest commit with -replace";
             return Err(job_order_error(
                 Diagnostic::error(summary).with_help(help),
                 codes::OLDER_COMMIT,

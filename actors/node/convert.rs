@@ -127,6 +127,9 @@ pub(crate) fn refusal(
             format!("of {}", new.source),
             advice,
         )
+    } else if !record.extras.deposed.is_empty() {
+        let advice = "apply without this move first, which destroys its deposed object".to_owned();
+        (old.type_name.to_string(), new.type_name.to_string(), advice)
     } else {
         let advice = format!(
             "to keep the object, {forget}, then {}",

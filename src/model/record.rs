@@ -170,7 +170,7 @@ pub struct Record {
     pub gone: bool,
     /// Counts the writes of the node.
     pub revision: u64,
-    /// The transaction that created the record.
+    /// The transaction that created the record, or moved it here by hand.
     pub generation: Option<TransactionId>,
     /// The time of the last read. `None` forces a read, whatever the refresh age.
     pub refreshed_at: Option<Time>,

@@ -178,6 +178,7 @@ impl Job {
                 is_unattended: true,
                 allows_older: false,
                 allows_skipped,
+                replaces: false,
             }),
             ..Options::default()
         };

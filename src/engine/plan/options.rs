@@ -167,6 +167,7 @@ impl PlanOptions {
             is_unattended: self.unattended,
             allows_older: self.allow_older,
             allows_skipped: self.allow_skipped,
+            replaces: !self.replace.is_empty(),
         })
     }
 

@@ -96,7 +96,7 @@ pub(super) fn refuse_if_overtaken(
     request: &Request,
 ) -> Result<(), Error> {
     let turn = PreviewedTurn {
-        trunk: &request.trunk(context),
+        trunk: &request.trunk(context, plan),
         locker: &run.locker,
         preview: plan,
     };

@@ -75,7 +75,16 @@ impl Removal {
             let locker = edited.locker()?;
             edited.with_backup(&[], &records, || {
                 context.wait(locker.remove_records(&records))
-            })
+            })?;
+
+            let spelling = context.spelling();
+            for record in records.iter().filter(|it| !it.extras.deposed.is_empty()) {
+                context.warn(&format!(
+                    "{} also had a deposed object, which no apply will destroy now",
+                    spelling.of(&record.addr)
+                ));
+            }
+            Ok(())
         })
     }
 }

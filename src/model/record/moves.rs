@@ -97,6 +97,11 @@ impl MoveBatch {
         }
     }
 
+    /// Returns true if a person has asked for these moves.
+    pub fn is_confirmed(&self) -> bool {
+        self.is_confirmed
+    }
+
     /// Returns the old and the new address of each move.
     pub fn iter(&self) -> impl Iterator<Item = (&Address, &Address)> {
         self.addresses.iter()

@@ -193,16 +193,27 @@ impl Edit {
     /// Returns the next revision of a record that moves, or that depends on one that does.
     fn next_after(&self, renames: &MoveBatch, record: &Record) -> Record {
         let mut next = renames.apply(&self.next(record));
+        let is_moved = next.addr != record.addr && record.mode == Mode::Managed;
+
+        // Other checkouts must see whose address this is, or they would destroy the object. A move
+        // by hand writes no note, so it keeps the one that says so already.
+        if is_moved && (self.is_for_apply || record.branch_note().is_none()) {
+            let commit = self.locker.holder().commit.as_ref();
+            next.extras.commit = commit.map(|it| it.hash.as_str().into());
+        }
+
         if self.is_for_apply {
             // A record with the transaction of an apply would pass for a finished change.
             next.txn.clone_from(&record.txn);
             next.refreshed_at = record.refreshed_at;
             next.extras.move_history = Some(Box::new(renames.move_history_of_apply(record)));
-            if next.addr != record.addr && record.mode == Mode::Managed {
-                let commit = self.locker.holder().commit.as_ref();
-                next.extras.commit = commit.map(|it| it.hash.as_str().into());
-            }
             return next;
+        }
+
+        // Records that one apply has created may have equal revisions. A saved plan must not take
+        // this one for another that was at its new address.
+        if is_moved && renames.is_confirmed() {
+            next.generation = Some(self.txn.clone());
         }
 
         // The lock of a stopped apply makes saved plans stale, and this edit removes that lock.

@@ -193,6 +193,12 @@ fn in_place_of(new: &Record, old: Option<&Record>, generation: &TransactionId) -
         ..new.clone()
     };
 
+    // The record stays the work of its branch, which others leave alone.
+    if let Some(old) = old {
+        record.extras.commit.clone_from(&old.extras.commit);
+        record.extras.branch.clone_from(&old.extras.branch);
+    }
+
     // This keeps a delete in the account in which the object was made.
     if let Some(old) = old.filter(|it| it.origin.provider_key == new.origin.provider_key) {
         record.extras.provider_config = old.extras.provider_config.clone();

@@ -27,7 +27,10 @@ fn to_finish(records: &Records, confirmed: bool) -> Moving {
     let mut arrived = BTreeSet::new();
     for (old, mark) in unfinished(records).filter(|(_, mark)| mark.confirmed == confirmed) {
         if let Some(new) = records.get(&mark.to) {
-            if new.generation != old.generation || new.attributes != old.attributes {
+            // A move by hand begins a new generation.
+            let follows =
+                new.generation == old.generation || confirmed && new.revision == old.revision + 1;
+            if !follows || new.attributes != old.attributes {
                 continue;
             }
             arrived.insert(mark.to.clone());
