@@ -20,7 +20,7 @@ pub(crate) trait OtherRoots: Send + Sync {
 /// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
 #[derive(Default)]
 pub(crate) struct NextOutputs {
-    /// True if the root has never recorded any outputs, so that a reader finds none.
+    /// True if the root has no recorded outputs, so that a reader misses nothing without its file.
     pub(crate) are_first: bool,
     /// The changes, by the addresses of the outputs.
     pub(crate) changed: BTreeMap<String, NextOutput>,

@@ -100,6 +100,8 @@ impl OutputChanges {
 pub struct OutputFacts {
     /// True if the state has recorded its outputs before, even an empty set.
     pub are_recorded: bool,
+    /// True if the state has at least one output.
+    pub has_recorded_value: bool,
     /// The outputs that are left for the next plan, each with true if it is sensitive.
     pub held: BTreeMap<String, bool>,
     /// The nodes that each changed or held output reads.

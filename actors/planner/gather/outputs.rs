@@ -224,6 +224,7 @@ fn facts(
 ) -> OutputFacts {
     let mut facts = OutputFacts {
         are_recorded: results.outputs.is_some(),
+        has_recorded_value: results.outputs.as_ref().is_some_and(|it| !it.0.is_empty()),
         held: held.iter().map(|name| (name.to_string(), false)).collect(),
         dependencies: BTreeMap::new(),
         types,

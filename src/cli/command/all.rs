@@ -230,10 +230,8 @@ fn preview_and_apply(
     if report.exit_code() != 0 {
         return Err(Failure {
             code: Code::of(report.exit_code()),
-            ..Failure::new(
-                "nothing was changed, because not every root can go ahead; fix those, or leave \
-                 them out with -except",
-            )
+            // Leaving a root out is no advice: it may be the one that takes an object of another.
+            ..Failure::new("nothing was changed, because not every root can go ahead")
         });
     }
 

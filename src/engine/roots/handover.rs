@@ -5,9 +5,7 @@
 use crate::error::Error;
 use crate::plan::Planned;
 use pravo_actors::codes;
-use pravo_model::{
-    Block, CommandHints, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax,
-};
+use pravo_model::{Block, CommandHints, Data, Diagnostic, Mode, Name, Record, Syntax};
 use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
@@ -33,8 +31,6 @@ pub(super) struct HandoverObjects {
 struct Created {
     address: String,
     values: Arc<Data>,
-    /// The configuration of its provider, if another record of that instance shows it.
-    provider_config: Option<ProviderConfig>,
 }
 
 /// The created objects of each type that has been asked for, by their names.
@@ -68,10 +64,6 @@ impl HandoverObjects {
             objects.waiting_imports = run.call(|it| it.inspect(|root, _| root.import_ids()))?;
         }
 
-        let by_instance = records
-            .values()
-            .map(|it| (&it.origin.provider_key, &it.extras.provider_config));
-        let configs = HashMap::<_, _>::from_iter(by_instance);
         let mut given_up = BTreeSet::new();
         for change in plan.changes.iter().filter(|it| it.mode == Mode::Managed) {
             let record = records.get(change.moved_from().unwrap_or(&change.address));
@@ -85,7 +77,6 @@ impl HandoverObjects {
                 let created = Created {
                     values: Arc::clone(after),
                     address: plan.address_of(change),
-                    provider_config: configs.get(&change.provider).copied().cloned(),
                 };
                 objects
                     .created
@@ -160,7 +151,8 @@ impl HandoverObjects {
         record.is_some_and(|it| imports.may_name(it, Some(&destroyed.schema)))
     }
 
-    /// Returns the resource that gets the name of an object, unless it lies in another account.
+    /// Returns the resource that gets the name of an object. Providers whose settings differ may
+    /// still use one account.
     fn namesake_of<'a>(
         &'a self,
         destroyed: &Object,
@@ -173,14 +165,7 @@ impl HandoverObjects {
             .entry((destroyed.type_name.clone(), attributes.clone()))
             .or_insert_with(|| named.collect());
         let created = *by_name.get(&attributes.name_of(&destroyed.values)?)?;
-
-        let configs = created
-            .provider_config
-            .as_ref()
-            .zip(destroyed.record.as_ref());
-        let is_elsewhere =
-            configs.is_some_and(|(new, old)| new.digest != old.extras.provider_config.digest);
-        (destroyed.is_deleted && !is_elsewhere).then_some(&created.address)
+        destroyed.is_deleted.then_some(&created.address)
     }
 
     fn importer_of(&self, destroyed: &Object) -> Option<String> {

@@ -122,7 +122,7 @@ impl Origins {
             );
         }
         NextOutputs {
-            are_first: !facts.are_recorded,
+            are_first: !facts.has_recorded_value,
             changed: outputs,
         }
     }

@@ -1,5 +1,6 @@
 //! Many roots that read each other, with `-all`. The scripts in `tests/commands/roots` have more.
 
+mod handover;
 mod jobs;
 mod output_types;
 mod prompts;
