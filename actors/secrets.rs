@@ -69,7 +69,7 @@ impl Secrets {
     }
 
     /// Adds every string and number in a value.
-    pub(crate) fn all(&mut self, value: &Data) {
+    pub fn all(&mut self, value: &Data) {
         for text in scalars(value) {
             self.text(&text);
         }
@@ -121,7 +121,7 @@ impl Secrets {
     }
 
     /// Masks the secrets in a text. If two overlap, the longer one wins.
-    pub(crate) fn mask(&self, text: &str) -> String {
+    pub fn mask(&self, text: &str) -> String {
         let mut masked = String::with_capacity(text.len());
         let mut from = 0;
         while let Some((at, length)) = self.next(text, from) {

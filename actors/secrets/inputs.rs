@@ -152,10 +152,26 @@ impl NodeSecrets {
         let unchanged = unchanged.filter(|(path, value)| value_at(object, path) == Some(value));
         paths.extend(unchanged.map(|(path, _)| path.clone()));
         paths.extend(self.paths.iter().cloned());
+        paths.extend(self.copies_of_maps(object));
+
         let mut own = Vec::new();
         each_secret(block, object, &mut |value| own.extend(scalars(value)));
         let search = self.search(provider.secrets().chain(own.iter().map(String::as_str)));
         search.add_matches(block, object, paths);
+    }
+
+    /// Returns the attributes that equal a map which is sensitive as a whole. Its secret may be a
+    /// key, which hiding the values would leave to be seen.
+    fn copies_of_maps(&self, object: &Data) -> Vec<AttributePath> {
+        let Data::Map(attributes) = object else {
+            return Vec::new();
+        };
+        let hidden = self.paths.iter().filter_map(|it| value_at(object, it));
+        let hidden = Vec::from_iter(hidden.filter(|it| has_keys(it)));
+
+        let copies = attributes.iter().filter(|(_, it)| hidden.contains(it));
+        let path = |name: &str| AttributePath(vec![PathStep::Attribute(name.to_owned())]);
+        copies.map(|(name, _)| path(name)).collect()
     }
 }
 
@@ -182,6 +198,13 @@ fn step_name(step: &PathStep) -> Option<&str> {
     match step {
         PathStep::Attribute(name) | PathStep::Key(name) => Some(name),
         _ => None,
+    }
+}
+
+fn has_keys(value: &Data) -> bool {
+    match value {
+        Data::Dynamic(_, inner) => has_keys(inner),
+        other => matches!(other, Data::Map(entries) if !entries.is_empty()),
     }
 }
 

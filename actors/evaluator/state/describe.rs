@@ -54,13 +54,16 @@ impl EvalState {
         let conditions = root.map(|it| it.condition_texts(&node.decl.address));
         let statements = (is_acceptable, import, conditions, &node.decl.extras);
 
+        // The record has to learn that a value has become sensitive, or its destroy would show it.
+        let lacks_marks = self.lacks_marks(index);
+
         let record = self.record(index);
         let now = DeclaredNode {
             triggers: Some(&triggers),
             ..declared_node(&graph, index, record, hash.as_deref(), &[])
         };
         let unknown_config = hash.is_none().then_some(&config);
-        let facts = (now, unknown_config, &provider, statements);
+        let facts = (now, unknown_config, &provider, statements, lacks_marks);
 
         let causes = reach::causes(record, &now, false);
         let is_elsewhere = record

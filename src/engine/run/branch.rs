@@ -131,7 +131,8 @@ fn find_edits(
     let commit = short_hash(&origin.base);
     let was = was.map_err(|error| {
         let summary = format!("{flag}: the commit {commit} can't be evaluated here:");
-        let diagnostic = Diagnostic::error(summary).with_causes(error.diagnostics());
+        let causes = commits::masked_errors(context, &error);
+        let diagnostic = Diagnostic::error(summary).with_causes(&causes);
         let help = "this is an error of the base; plan without -base, which shows all that is not \
                     applied yet";
         Error::Failed(vec![diagnostic.with_help(help)])

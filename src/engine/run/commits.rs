@@ -5,10 +5,10 @@ use crate::error::Error;
 use crate::kind::Variables;
 use crate::platform::git::{Snapshot, checkout_of, home_of, is_source};
 use crate::providers::{installer, sources, used_types};
-use pravo_actors::PluginInfo;
-use pravo_model::InputFiles;
-use pravo_spec::CachedConfig;
+use pravo_actors::{PluginInfo, Secrets};
+use pravo_model::{Diagnostic, InputFiles};
 use pravo_spec::terraform::{has_configuration_file, has_cue_file};
+use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Records;
 use pravo_terraform::Assignment;
 use std::collections::BTreeMap;
@@ -46,6 +46,25 @@ pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
         .kind
         .load_options(of_commit, Variables::MayBeUnknown)?;
     Ok(Some(CachedConfig::load(options, None)?))
+}
+
+/// Returns the errors of another commit, without the secrets of the checkout. That commit gets the
+/// same variables, but may not call them sensitive.
+pub(super) fn masked_errors(context: &Context, error: &Error) -> Vec<Diagnostic> {
+    let mut secrets = Secrets::default();
+    if let Ok(mut own) = context.cached_config()
+        && let Some(folder) = own.evaluated().and_then(|it| it.as_terraform())
+    {
+        for value in folder.evaluation().configuration().secret_values() {
+            secrets.all(&value);
+        }
+    }
+
+    let mut errors = error.diagnostics().to_vec();
+    for error in &mut errors {
+        error.map_texts(&|text| secrets.mask(text));
+    }
+    errors
 }
 
 /// Returns the directory in which the loader of CUE finds files by itself.

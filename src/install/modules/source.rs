@@ -231,9 +231,18 @@ fn keep_parameters(url: &mut Url, is_kept: impl Fn(&str) -> bool) {
 
 /// Returns true if the name of a parameter suggests a credential. It may as well name the code.
 fn is_secret(key: &str) -> bool {
-    ["key", "token", "sig", "secret", "pass", "credential"]
-        .iter()
-        .any(|it| key.to_lowercase().contains(it))
+    [
+        "key",
+        "token",
+        "sig",
+        "secret",
+        "pass",
+        "credential",
+        "auth",
+        "code",
+    ]
+    .iter()
+    .any(|it| key.to_lowercase().contains(it))
 }
 
 /// Writes it as Terraform does, but without anything that may be a credential.

@@ -311,7 +311,12 @@ fn an_edit_to_a_masked_parameter_asks_for_another_download() {
         Reply::good(archive(&[("main.tf", key)]))
     });
     let root = Root::new(server.port, "");
-    let source = |key| format!("http://127.0.0.1:{}/a.zip?key={key}", server.port);
+    let source = |key| {
+        format!(
+            "http://127.0.0.1:{}/a.zip?auth=zq7730&key={key}",
+            server.port
+        )
+    };
     assert_eq!(root.get(&source("zq7731"), None).unwrap(), "zq7731");
 
     assert!(

@@ -187,6 +187,15 @@ impl Configuration {
             .collect()
     }
 
+    /// Returns the values of the root's variables that must not be shown.
+    pub fn secret_values(&self) -> Vec<Data> {
+        let variables = self.text(ROOT).variables.iter().enumerate();
+        variables
+            .filter(|(_, variable)| variable.marks.sensitive || variable.marks.ephemeral)
+            .filter_map(|(index, _)| to_plain(&self.root_value(index).ok()?).ok())
+            .collect()
+    }
+
     /// Returns the names of the root's variables that nothing has given a value. They may have a
     /// default.
     pub fn unassigned_variables(&self) -> Vec<&str> {

@@ -30,6 +30,11 @@ pub struct Lifecycle {
 }
 
 impl Evaluation {
+    /// Returns the paths in the `ignore_changes` of a node.
+    pub fn ignored_paths(&self, node: usize) -> &[AttributePath] {
+        &self.linked_of(node).ignored
+    }
+
     pub(super) fn lifecycle(&self, node: usize) -> Result<Lifecycle> {
         let written = &self.resource_of(node).lifecycle;
 

@@ -126,7 +126,8 @@ pub(crate) fn add_missing_types(root: &mut dyn Language, outputs: &mut Outputs) 
     }
 }
 
-/// Replaces each sensitive mark of a record with the marks that its block has in that place.
+/// Replaces each sensitive mark of a record with the marks that its block has in that place. A
+/// value that the block ignores keeps its mark, since it may come from an earlier text.
 pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Record]) {
     let Some(evaluation) = root.as_terraform().map(Folder::evaluation) else {
         return;
@@ -147,8 +148,14 @@ pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Reco
                     .any(|it| it.0.starts_with(&path.0) || path.0.starts_with(&it.0))
             });
 
-            let configured = BTreeSet::from_iter(configured.map(ToString::to_string));
-            record.extras.sensitive = configured.into_iter().collect();
+            let is_ignored = |path: &&AttributePath| {
+                let mut ignored = evaluation.ignored_paths(node).iter();
+                ignored.any(|it| path.0.starts_with(&it.0))
+            };
+
+            let kept = configured.chain(recorded.iter().filter(is_ignored));
+            let kept = BTreeSet::from_iter(kept.map(ToString::to_string));
+            record.extras.sensitive = kept.into_iter().collect();
         }
     }
 }
