@@ -11,7 +11,7 @@ pub(crate) use pravo_spec::terraform::Variables;
 use crate::backend::local_file;
 use crate::context::{Context, ContextGuard, RootKind};
 use crate::error::Error;
-use crate::init::{InitOptions, InitReport};
+use crate::init::{BackendChange, InitOptions, InitReport};
 use crate::invocation::Invocation;
 use crate::platform::git::Snapshot;
 use crate::project::Project;
@@ -91,8 +91,14 @@ impl Project {
         let project = &self.for_writing_inputs();
         let context = &Context::begin(project);
         let report = context.kind.init(context, arguments);
-        folder::init::publish_moved(project, context);
-        report
+        let published = folder::init::publish_moved(project, context, arguments);
+
+        let report = report?;
+        published?;
+        if arguments.backend_change != BackendChange::Ignore {
+            folder::workspace::refuse_unknown_selection(project)?;
+        }
+        Ok(report)
     }
 
     /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform

@@ -7,6 +7,9 @@ use super::differing;
 use pravo_model::{Attributes, Block, Data, Record, json};
 use serde_json::Value;
 
+/// The attributes that say where an object is. Its `id` may be used again elsewhere.
+const PLACES: [&str; 2] = ["arn", "region"];
+
 /// Returns a key that is equal for two records of one type if they hold the same object.
 pub fn key(record: &Record) -> String {
     let id = record.attributes.id().filter(|id| is_distinctive(id));
@@ -107,7 +110,8 @@ pub struct DeposedPair<'a> {
 
 impl DeposedPair<'_> {
     /// Returns true if the read of the old object found the new one. A read need not report every
-    /// attribute, so only those that the type requires can tell two objects with one `id` apart.
+    /// attribute, so only those that the type requires can tell two objects with one `id` apart,
+    /// and those that say where an object is.
     pub fn is_one_object(&self, block: &Block) -> bool {
         if let Some((found, new)) = self.identities
             && self.is_same_instance
@@ -115,7 +119,9 @@ impl DeposedPair<'_> {
             return found == new && self.may_be_one_object();
         }
         let tells = |name: &&String| {
-            !self.is_same_instance || block.attribute(name).is_some_and(|a| a.required)
+            !self.is_same_instance
+                || PLACES.contains(&name.as_str())
+                || block.attribute(name).is_some_and(|a| a.required)
         };
         let changed = differing(self.old, self.new);
         let has_turned = |name: &String| self.found.get(name) == self.new.get(name);
@@ -205,8 +211,29 @@ fn has_part_of(value: &Data, id: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::has_other_global_id;
+    use super::{DeposedPair, has_other_global_id};
+    use pravo_model::Block;
+    use pravo_model::json::from_plain;
     use serde_json::json;
+
+    #[test]
+    fn an_old_object_that_is_found_in_its_own_region_is_not_the_new_one() {
+        let in_region = |it| from_plain(&json!({"id": "deploy", "region": it})).unwrap();
+        let (old, new) = (in_region("us"), in_region("eu"));
+        let is_one_if_found = |found| {
+            let pair = DeposedPair {
+                old: &old,
+                found,
+                new: &new,
+                identities: None,
+                is_same_instance: true,
+            };
+            pair.is_one_object(&Block::default())
+        };
+
+        assert!(!is_one_if_found(&old));
+        assert!(is_one_if_found(&new));
+    }
 
     #[test]
     fn only_two_different_global_ids_tell_objects_apart() {

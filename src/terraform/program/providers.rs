@@ -233,17 +233,9 @@ impl Program {
         };
         let passed = &self.configuration.text(parent).calls[call].providers;
         match passed.iter().find(|(inner, _)| is_wanted(inner)) {
-            Some((_, outer)) => {
-                let choice =
-                    self.choose_provider(Symbol::new(parent, Item::CallKeys(call)), outer)?;
-                let found = &self.providers[choice.block].name.source;
-                if found != source {
-                    return Err(outer.span.invalid(format!(
-                        "the module wants the provider {source}, and this is {found}"
-                    )));
-                }
-                Ok(Some(choice))
-            }
+            Some((_, outer)) => self
+                .choose_provider(Symbol::new(parent, Item::CallKeys(call)), outer)
+                .map(Some),
             None if alias.is_none() => self.find_provider(parent, source, None),
             None => Ok(None),
         }
@@ -252,10 +244,25 @@ impl Program {
     /// Checks that the call of a module passes all its `configuration_aliases`, and none that it
     /// ignores.
     pub(super) fn check_passed_providers(&self, module: usize) -> Result<()> {
-        let Some((_, call)) = self.configuration.call_of(module) else {
+        let Some((parent, call)) = self.configuration.call_of(module) else {
             return Ok(());
         };
         let text = self.configuration.text(module);
+
+        // With a misspelt name, the module would silently inherit the default configuration.
+        for (inner, outer) in &call.providers {
+            let wanted = text.source_of(&inner.provider);
+            let found = self
+                .configuration
+                .text(parent)
+                .source_of(&outer.name.provider);
+            if found != wanted {
+                return Err(outer.span.invalid(format!(
+                    "in the module, {inner} is the provider {wanted}, and this is {found}"
+                )));
+            }
+        }
+
         let is_passed = |name: &LocalName| call.providers.iter().any(|(inner, _)| inner == name);
 
         for ProviderRef { name, span, .. } in

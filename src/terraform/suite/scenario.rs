@@ -127,7 +127,7 @@ impl Scenario {
         let mut mocked = Vec::new();
         for (name, (block, mock)) in scenario
             .errors
-            .keep(providers_of(&file, run))
+            .keep(providers_of(configuration, &file, run))
             .unwrap_or_default()
         {
             let built_in = (name.provider == "terraform").then(|| ProviderName {
@@ -302,6 +302,7 @@ type Declared = (Provider, Option<MockProvider>);
 
 /// Returns the provider blocks that a run uses, each with its name in the module.
 fn providers_of<'a>(
+    configuration: &Configuration,
     file: &'a TestFile,
     run: &'a Run,
 ) -> Result<Vec<(&'a LocalName, &'a Declared)>> {
@@ -311,6 +312,13 @@ fn providers_of<'a>(
 
     let mut chosen = Vec::new();
     for (inner, outer) in &run.providers {
+        // With a misspelt name, the run would silently use the root's own configuration.
+        let is_renamed = inner.provider != outer.name.provider;
+        if is_renamed && configuration.module_needing(&inner.provider).is_none() {
+            let problem = format!("the module has no provider {}", inner.provider);
+            return Err(outer.span.invalid(problem));
+        }
+
         let found = file.providers.iter().find(|(it, _)| it.name == outer.name);
         let missing = || {
             outer

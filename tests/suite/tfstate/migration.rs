@@ -4,7 +4,7 @@ use super::dynamodb;
 use super::shared_folder::{Kind, Shared, apply};
 use crate::support::bucket::MINIO;
 use crate::support::world::{has, text};
-use pravo_test_bucket::Server;
+use pravo_test_bucket::{Fault, Server};
 use serde_json::Value;
 
 fn on_disk() -> Shared {
@@ -42,6 +42,24 @@ fn a_migration_takes_terraforms_last_change_along_and_empties_the_old_file() {
     has(&file_in(shared.site.server()), "theirs");
     assert_eq!(shared.world.read("terraform.tfstate"), "");
     assert_eq!(shared.world.read("terraform.tfstate.backup"), old);
+}
+
+#[test]
+fn a_migration_fails_until_the_new_place_has_the_file() {
+    let shared = on_disk();
+    let server = shared.site.server();
+    server.fail(|request| {
+        let is_refused = request.method == "PUT" && request.key == crate::support::folder::KEY;
+        is_refused.then_some(Fault::Refuse(400, "ExpiredToken"))
+    });
+    has(
+        &move_to_bucket(&shared, server, 1),
+        "the new place has no current state file",
+    );
+
+    server.fail(|_| None);
+    move_to_bucket(&shared, server, 0);
+    has(&file_in(server), "terraform_data");
 }
 
 #[test]

@@ -16,13 +16,14 @@ use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_install::modules::{DefaultRegistry, Modules};
-use pravo_model::StateLocation;
 use pravo_model::meta::Dialect;
 use pravo_model::mock::BUILT_IN;
+use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::{Settings, modules};
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, RemoteModule, Requirement};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// The needs of some modules, by the source of each provider.
 type Requirements = BTreeMap<String, Requirement>;
@@ -42,16 +43,37 @@ impl Project {
 
 /// Writes Terraform's file at the new place of each workspace that an `init` has migrated. That
 /// needs the modules and the providers, so it comes last.
-pub(crate) fn publish_moved(project: &Project, of_init: &Context) {
-    for old in of_init.folder_facts.left_places.get().into_iter().flatten() {
+pub(crate) fn publish_moved(
+    project: &Project,
+    of_init: &Context,
+    arguments: &InitOptions,
+) -> Result<(), Error> {
+    let Some(left_places) = of_init.folder_facts.left_places.get() else {
+        return Ok(());
+    };
+
+    // An earlier attempt may have moved the records, and failed to write the file.
+    if left_places.is_empty() && arguments.backend_change == BackendChange::MigrateState {
+        return Context::begin(project).catch_up(Duration::ZERO);
+    }
+
+    // Without the file, Terraform would find no state there, and create everything again.
+    let mut errors = Vec::new();
+    for old in left_places {
         let workspace = &old.workspace;
         let context = &super::workspace::begin_in(project, workspace);
         if let Err(error) = Folder::of(context).finish_migration(old) {
             let summary =
                 format!("the new place has no current state file of the workspace {workspace}");
-            context.warn_of_errors(&summary, error.diagnostics());
+            let help = format!(
+                "its records have moved; run {} again",
+                context.command("init -migrate-state")
+            );
+            let diagnostic = Diagnostic::error(summary).with_causes(error.diagnostics());
+            errors.push(diagnostic.with_help(help));
         }
     }
+    Error::failed_if_any(errors)
 }
 
 pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {

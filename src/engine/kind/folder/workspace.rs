@@ -267,6 +267,33 @@ pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
     Ok(())
 }
 
+/// Fails if `TF_WORKSPACE` names none of the workspaces of a backend block, as OpenTofu's `init`
+/// does. The next apply would build a second environment. The first workspace may begin this way.
+pub(crate) fn refuse_unknown_selection(project: &Project) -> Result<(), Error> {
+    let context = &Context::begin(project);
+    let is_variable = context.is_folder() && context.options.workspace.is_none();
+    let Some(name) = overriding(context).filter(|_| is_variable) else {
+        return Ok(());
+    };
+
+    // The commands that need the state report a backend that can't be read.
+    let Ok(settings) = context.settings() else {
+        return Ok(());
+    };
+    let has_block = settings.backend.iter().any(|it| it.position.is_some());
+    let has_others = |place| in_backend(context, place).is_ok_and(|it| !it.is_empty());
+    if has_block
+        && matches!(project.workspaces().exists(&name), Ok(false))
+        && tfstate(&settings).is_some_and(has_others)
+    {
+        return Err(Error::failed(format!(
+            "TF_WORKSPACE names {name}, which does not exist; correct it, or run {}",
+            project.quote_command(&format!("workspace new {name}"))
+        )));
+    }
+    Ok(())
+}
+
 fn selected(context: &Context) -> Result<String, Error> {
     Folder::of(context).workspace_for(chosen(context)?)
 }
