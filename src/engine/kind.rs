@@ -92,6 +92,9 @@ impl Project {
         let context = &Context::begin(project);
         let report = context.kind.init(context, arguments);
         let published = folder::init::publish_moved(project, context, arguments);
+        if let (Err(_), Err(error)) = (&report, &published) {
+            context.warn_of_errors("the migration is not finished", error.diagnostics());
+        }
 
         let report = report?;
         published?;

@@ -11,7 +11,7 @@ use crate::module::resource::{Category, attribute_path};
 use crate::module::statement::instance_key;
 use crate::syntax::Expression;
 use pravo_model::command::ActionTrigger;
-use pravo_model::{Address, AttributePath, Type};
+use pravo_model::{Address, AttributePath, PathStep, Type};
 
 /// The `lifecycle` of one instance.
 pub struct Lifecycle {
@@ -30,9 +30,16 @@ pub struct Lifecycle {
 }
 
 impl Evaluation {
-    /// Returns the paths in the `ignore_changes` of a node.
-    pub fn ignored_paths(&self, node: usize) -> &[AttributePath] {
-        &self.linked_of(node).ignored
+    /// Returns true if `ignore_changes` keeps the recorded value of an argument. A result of the
+    /// provider is none, even with `all`.
+    pub fn ignores(&self, node: usize, path: &AttributePath) -> bool {
+        let linked = self.linked_of(node);
+        let attribute = match path.0.first() {
+            Some(PathStep::Attribute(name)) => linked.schema.block.attribute(name),
+            _ => None,
+        };
+        !attribute.is_some_and(|it| it.is_only_computed())
+            && linked.ignored.iter().any(|it| path.0.starts_with(&it.0))
     }
 
     pub(super) fn lifecycle(&self, node: usize) -> Result<Lifecycle> {

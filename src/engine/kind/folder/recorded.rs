@@ -148,12 +148,8 @@ pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Reco
                     .any(|it| it.0.starts_with(&path.0) || path.0.starts_with(&it.0))
             });
 
-            let is_ignored = |path: &&AttributePath| {
-                let mut ignored = evaluation.ignored_paths(node).iter();
-                ignored.any(|it| path.0.starts_with(&it.0))
-            };
-
-            let kept = configured.chain(recorded.iter().filter(is_ignored));
+            let ignored = recorded.iter().filter(|it| evaluation.ignores(node, it));
+            let kept = configured.chain(ignored);
             let kept = BTreeSet::from_iter(kept.map(ToString::to_string));
             record.extras.sensitive = kept.into_iter().collect();
         }
