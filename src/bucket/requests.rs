@@ -30,9 +30,9 @@ const FEW_ATTEMPTS: u32 = 4;
 /// The maximum number of times that a request reloads expired credentials.
 const RENEWALS: u32 = 3;
 
-/// The attempt after which the pauses of an apply stop growing, at about two seconds. So it soon
-/// notices both an interrupt and the end of an outage.
-const LAST_GROWING_PAUSE: u32 = 8;
+/// The attempt after which the pauses of an apply stop growing, at under two seconds. So it soon
+/// says that it waits, and notices both an interrupt and the end of an outage.
+const LAST_GROWING_PAUSE: u32 = 7;
 
 pub(crate) struct Requests {
     pub(crate) backend: String,
