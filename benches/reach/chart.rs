@@ -61,7 +61,9 @@ impl Axis {
 }
 
 pub fn svg(panels: &[Panel]) -> Result<String, fmt::Error> {
-    let size = format!(r#"viewBox="0 0 {} {HEIGHT}""#, WIDTH * panels.len());
+    // Without a width of its own, a single panel would fill the page.
+    let width = WIDTH * panels.len();
+    let size = format!(r#"width="{width}" viewBox="0 0 {width} {HEIGHT}""#);
     let mut out = format!("<svg xmlns=\"http://www.w3.org/2000/svg\" {size}>\n");
     writeln!(out, "<style>{STYLE}</style>")?;
     writeln!(out, r#"<rect width="100%" height="100%" fill="white"/>"#)?;
@@ -97,7 +99,13 @@ fn draw_panel(out: &mut String, panel: &Panel) -> fmt::Result {
         let value = 10_f64.powi(power);
         let y = up.place(value);
         writeln!(out, r#"<path class="grid" d="M{LEFT} {y}H{RIGHT}"/>"#)?;
-        text(out, "end", LEFT - 8.0, y + 4.0, &value.to_string())?;
+
+        let label = if power < 0 {
+            value.to_string()
+        } else {
+            short(value as usize)
+        };
+        text(out, "end", LEFT - 8.0, y + 4.0, &label)?;
     }
 
     for series in &panel.series {
