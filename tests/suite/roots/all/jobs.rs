@@ -181,10 +181,11 @@ fn the_environment_numbers_every_apply_of_a_whole_root() {
     assert_eq!(run("8", "-C app apply -auto-approve -only=web"), 0);
     assert_eq!(number_in_mark(&estate, "app"), 5);
 
+    // A superseded job changes nothing. It fails only if no other job will do its work.
     estate.forget();
     assert_eq!(
         run("6", "-C net apply -auto-approve -only=vpc -replace=vpc"),
-        0
+        3
     );
     assert_eq!(run("6", "-C net destroy -auto-approve -only=vpc"), 0);
     assert_eq!(estate.deeds(), [""; 0]);
