@@ -128,7 +128,7 @@ impl Text {
             1 | 2 => node.input = commit,
             3..=5 => node.version = commit,
             6..=8 if node.label != commit => {
-                node.from = Some(node.label).filter(|_| !dice.one_in(4));
+                node.from = (!dice.one_in(4)).then_some(node.label);
                 node.label = commit;
             }
             9 => node.is_kept = true,

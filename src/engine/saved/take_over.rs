@@ -75,7 +75,7 @@ pub(super) fn prepare(context: &Context, saved: &mut SavedPlanData) -> Result<()
 
 /// Returns the take-over that a plan needs here, with the digest of its file.
 fn due_take_over(context: &Context, saved: &SavedPlanData) -> Option<(PendingTakeOver, String)> {
-    let plan = Some(&saved.plan).filter(|_| !saved.finished)?;
+    let plan = (!saved.finished).then_some(&saved.plan)?;
     if let Some(take_over) = plan.take_over.clone() {
         let digest = plan.seen.imported_tfstate.clone();
         return Some((take_over, digest.unwrap_or_default()));

@@ -207,7 +207,7 @@ impl TfstateLink {
             sync_of(&self.state).is_some_and(|it| crate::backend::server::is_of_copy(place, it));
         refuse_if_locked(
             &self.context.storage,
-            Some(place).filter(|_| !has_left),
+            (!has_left).then_some(place),
             Some(&self.state),
         )
     }

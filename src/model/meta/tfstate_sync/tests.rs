@@ -46,7 +46,7 @@ impl History {
         let named = self.versions.iter().find(|it| it.sha256 == object).cloned();
         let confirmation = Confirmation {
             begun: named.as_ref().map_or(self.begun, |it| it.serial),
-            idle_at: Some(&txn).filter(|_| verb != "confirm-busy"),
+            idle_at: (verb != "confirm-busy").then_some(&txn),
             is_in_each_checkout: verb == "confirm-local",
         };
 

@@ -325,7 +325,7 @@ impl Publisher<'_> {
         let mut file = ExportContents::read(context, state, pulled)?.json(context)?;
         let confirmation = Confirmation {
             begun: serial,
-            idle_at: Some(&read_at).filter(|_| is_idle),
+            idle_at: is_idle.then_some(&read_at),
             is_in_each_checkout: self.is_in_each_checkout(),
         };
 
