@@ -197,7 +197,8 @@ impl Edit {
 
         // Other checkouts must see whose address this is, or they would destroy the object. A move
         // by hand writes no note, so it keeps the one that says so already.
-        if is_moved && (self.is_for_apply || record.branch_note().is_none()) {
+        let is_by_hand = renames.is_confirmed() && !self.is_for_apply;
+        if is_moved && (self.is_for_apply || is_by_hand && record.branch_note().is_none()) {
             let commit = self.locker.holder().commit.as_ref();
             next.extras.commit = commit.map(|it| it.hash.as_str().into());
         }
@@ -212,7 +213,7 @@ impl Edit {
 
         // Records that one apply has created may have equal revisions. A saved plan must not take
         // this one for another that was at its new address.
-        if is_moved && renames.is_confirmed() {
+        if is_moved && is_by_hand {
             next.generation = Some(self.txn.clone());
         }
 
