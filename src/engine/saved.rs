@@ -36,7 +36,7 @@ use pravo_model::meta::Dialect;
 use pravo_model::policy::GrantedApprovals;
 use pravo_model::{Address, CommandHints, Diagnostic, Event, Mode, RevisionMatch, Spelling};
 use pravo_plan::saved::{PlanPart, SavedPlanData, SelectionError};
-use pravo_plan::{Plan, PlanHeader, Reason, some_of};
+use pravo_plan::{Change, Plan, PlanHeader, Reason, some_of};
 use pravo_store::{Locker, State};
 use std::cell::Cell;
 use std::time::Duration;
@@ -227,8 +227,12 @@ struct Request {
 }
 
 impl Request {
-    fn trunk(&self, context: &Context, plan: &Plan) -> TrunkOptions {
-        let mut reasons = plan.changes.iter().flat_map(|it| &it.reasons);
+    fn trunk<'a>(
+        &self,
+        context: &Context,
+        pending: impl Iterator<Item = &'a Change>,
+    ) -> TrunkOptions {
+        let mut reasons = pending.flat_map(|it| &it.reasons);
         TrunkOptions {
             ancestry: context.ancestry(),
             is_unattended: false,
@@ -354,7 +358,7 @@ fn start_unless_stale(
         lock_timeout: request.options.lock_timeout,
         family_timeout: request.options.family_timeout,
         trunk: (!saved.plan.is_destroy() || request.options.sequence.is_some())
-            .then(|| request.trunk(context, &saved.rest().plan)),
+            .then(|| request.trunk(context, saved.pending())),
         ..Options::default()
     };
     let opened = run::open_state(context, &specification, &options)?;

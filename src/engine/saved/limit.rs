@@ -96,7 +96,7 @@ pub(super) fn refuse_if_overtaken(
     request: &Request,
 ) -> Result<(), Error> {
     let turn = PreviewedTurn {
-        trunk: &request.trunk(context, plan),
+        trunk: &request.trunk(context, plan.changes.iter()),
         locker: &run.locker,
         preview: plan,
     };

@@ -74,8 +74,8 @@ impl StateEditor {
 
         let results = context.edit(command, |edited| {
             let results = context.wait(edited.locker()?.recover(&recovery))?;
-            let outputs = context.wait(edited.state.outputs()).ok().flatten();
-            if context.is_folder() && outputs.is_some_and(|it| !it.0.is_empty()) {
+            let outputs = || context.wait(edited.state.outputs()).ok().flatten();
+            if context.is_folder() && outputs().is_some_and(|it| !it.0.is_empty()) {
                 context.warn(&format!(
                     "{shown} has no outputs, so those of the state may be out of date until the \
                      next apply"

@@ -87,7 +87,7 @@ impl<'a> CommitReader<'a> {
     ) -> EvaluatedCommit {
         let (mut content, sources) = self.try_read(replay, step).unwrap_or_else(|problem| {
             (
-                self.unread(step, &Error::failed(problem), true),
+                unread(step, &Error::failed(problem), true),
                 Sources::AnySource,
             )
         });
@@ -141,7 +141,7 @@ impl<'a> CommitReader<'a> {
             };
             let may_import = may_import || may_hide_import && !self.is_first;
             return (
-                self.unread(step, &Error::failed(problem), may_import),
+                unread(step, &Error::failed(problem), may_import),
                 Sources::AnySource,
             );
         }
@@ -154,10 +154,13 @@ impl<'a> CommitReader<'a> {
             // The root of a new state need not have existed.
             Ok(None) => {
                 let error = Error::failed("it has no root for this state in this directory");
-                self.unread(step, &error, !self.is_first)
+                unread(step, &error, !self.is_first)
             }
             Err(error) if self.fails_anywhere(&error, snapshot) => CommitContent::Broken,
-            Err(error) => self.unread(step, &error, may_import),
+            Err(error) => {
+                let masked = Error::Failed(commits::masked_errors(self.context, &error));
+                unread(step, &masked, may_import)
+            }
         };
 
         // CUE names its files only once it has loaded them all.
@@ -237,9 +240,10 @@ impl<'a> CommitReader<'a> {
         root.join(commits::SECRETS_FILE).exists()
             || files.any(|it| has_condition(&root.join(it.file_name())))
     }
+}
 
-    fn unread(&self, step: &Step, cause: &Error, may_import: bool) -> CommitContent {
-        let causes = commits::masked_errors(self.context, cause);
-        CommitContent::Unread(HistoryGap::of_commit(&step.commit, &causes, may_import).into())
-    }
+fn unread(step: &Step, cause: &Error, may_import: bool) -> CommitContent {
+    CommitContent::Unread(
+        HistoryGap::of_commit(&step.commit, cause.diagnostics(), may_import).into(),
+    )
 }
