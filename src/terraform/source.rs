@@ -93,6 +93,10 @@ impl Span {
             .unwrap_or_default()
     }
 
+    pub(crate) fn offset(&self) -> usize {
+        self.range.start
+    }
+
     pub(crate) fn source(&self) -> &Source {
         &self.source
     }

@@ -38,8 +38,15 @@ pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
             _ => format!("{path}/"),
         };
 
-        match host.kind(&path).map_err(|error| unreadable(call, &error))? {
-            FileKind::File if matcher.is_match(path.as_bytes()) => {
+        let is_match = matcher.is_match(path.as_bytes());
+        let kind = match host.kind(&path) {
+            // As in OpenTofu, a link that leads nowhere matters only if the pattern names it.
+            Err(_) if !is_match && host.link_target(&path).is_some() => continue,
+            kind => kind.map_err(|error| unreadable(call, &error))?,
+        };
+
+        match kind {
+            FileKind::File if is_match => {
                 found.push(relative(&base, &path).into());
             }
             FileKind::Directory if prefix.matches('/').count() <= deepest => {

@@ -71,10 +71,20 @@ fn opening(value: &Value) -> Option<&'static str> {
     }
 }
 
+/// OpenTofu stops reading at a closing bracket after the value. An error there would let `try` take
+/// its fallback for a file that has always worked.
 pub(crate) fn decode(text: &str) -> Result<Value> {
-    let document = serde_json::from_str(text)
-        .map_err(|error| Error::invalid(format!("this is not valid JSON: {error}")))?;
-    from_json(document)
+    let mut values = serde_json::Deserializer::from_str(text).into_iter();
+    let document = match values.next() {
+        Some(Ok(first)) if ends_document(&text[values.byte_offset()..]) => Ok(first),
+        _ => serde_json::from_str(text),
+    };
+    from_json(document.map_err(|error| Error::invalid(format!("this is not valid JSON: {error}")))?)
+}
+
+fn ends_document(rest: &str) -> bool {
+    let rest = rest.trim_start_matches([' ', '\t', '\r', '\n']);
+    rest.is_empty() || rest.starts_with(['}', ']'])
 }
 
 fn from_json(json: Json) -> Result<Value> {

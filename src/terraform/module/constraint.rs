@@ -41,11 +41,12 @@ impl From<Type> for Constraint {
 impl Constraint {
     /// Takes the argument `type` out of a body.
     pub(super) fn take(body: &mut Body) -> Result<Option<Self>> {
-        let Some(written) = body.take("type") else {
-            return Ok(None);
-        };
+        body.take("type").map(Self::of).transpose()
+    }
+
+    pub(super) fn of(written: Expression) -> Result<Self> {
         let written = written.unquoted()?;
-        Self::read(&written.source, &written.expr).map(Some)
+        Self::read(&written.source, &written.expr)
     }
 
     pub(crate) fn read(source: &Source, expr: &Expr) -> Result<Self> {

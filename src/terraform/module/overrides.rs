@@ -2,7 +2,10 @@
 
 use crate::error::{Error, Result};
 use crate::source::Span;
-use crate::syntax::{Block, Body};
+use crate::syntax::{Block, Body, Expression};
+
+/// The name under which a merged `variable` block has the types that override files have replaced.
+pub(super) const EARLIER_TYPE: &str = "earlier type";
 
 /// Merges one block of an override file.
 pub(super) fn merge(blocks: &mut Vec<Block>, new: Block) -> Result<()> {
@@ -20,7 +23,12 @@ pub(super) fn merge(blocks: &mut Vec<Block>, new: Block) -> Result<()> {
         old.name == new.name && old.labels == new.labels && alias(old) == alias(&new)
     };
     match blocks.iter_mut().find(is_same) {
-        Some(old) => merge_body(&mut old.body, new.body)?,
+        Some(old) => {
+            if new.name == "variable" {
+                keep_earlier_type(&mut old.body, &new.body);
+            }
+            merge_body(&mut old.body, new.body)?;
+        }
         None if new.name == "provider" && alias(&new).is_none() => blocks.push(new),
         None => return Err(nothing_to_override(&new.span)),
     }
@@ -36,7 +44,10 @@ fn alias(block: &Block) -> Option<&str> {
 /// merged.
 fn merge_body(old: &mut Body, mut new: Body) -> Result<()> {
     if let Some(mut lifecycle) = new.take_block("lifecycle")? {
-        if let Some(mut before) = old.take_block("lifecycle")? {
+        let before = old.take_block("lifecycle")?;
+        remove_ineffective(&mut lifecycle.body, before.as_ref().map(|it| &it.body))?;
+
+        if let Some(mut before) = before {
             merge_body(&mut before.body, lifecycle.body)?;
             lifecycle = before;
         }
@@ -49,6 +60,40 @@ fn merge_body(old: &mut Body, mut new: Body) -> Result<()> {
     old.arguments.extend(new.arguments);
     old.blocks.extend(new.blocks);
     Ok(())
+}
+
+/// Removes the settings of `lifecycle` that have no effect in an override file of OpenTofu. Those
+/// include an empty `ignore_changes`, and one that would narrow `all`.
+fn remove_ineffective(new: &mut Body, old: Option<&Body>) -> Result<()> {
+    new.take("replace_triggered_by");
+    new.take("enabled");
+
+    let is_all = |body: &Body| ignored_changes(body).is_some_and(|it| it.keyword() == Some("all"));
+    let is_empty = match ignored_changes(new) {
+        Some(list) if !is_all(new) => list.clone().unquoted()?.items()?.is_empty(),
+        _ => false,
+    };
+    if is_empty || old.is_some_and(is_all) {
+        new.take("ignore_changes");
+    }
+    Ok(())
+}
+
+fn ignored_changes(lifecycle: &Body) -> Option<&Expression> {
+    let mut arguments = lifecycle.arguments.iter();
+    Some(&arguments.find(|it| it.name == "ignore_changes")?.value)
+}
+
+/// Keeps the type of a variable that gets another, because its default is converted to each in turn.
+fn keep_earlier_type(old: &mut Body, new: &Body) {
+    let is_set = |name: &str| new.arguments.iter().any(|it| it.name == name);
+    if is_set("default") {
+        old.arguments.retain(|it| it.name != EARLIER_TYPE);
+    } else if is_set("type") {
+        for argument in old.arguments.iter_mut().filter(|it| it.name == "type") {
+            EARLIER_TYPE.clone_into(&mut argument.name);
+        }
+    }
 }
 
 fn remove_replaced(old: &mut Body, new: &Body) {

@@ -2,6 +2,7 @@
 
 use super::condition::Condition;
 use super::constraint::Constraint;
+use super::overrides::EARLIER_TYPE;
 use crate::error::{Error, Result};
 use crate::expression::constant;
 use crate::source::Span;
@@ -61,8 +62,17 @@ impl Variable {
             validations: Condition::take(&mut body, "validation")?,
             default: None,
         };
+        let earlier = body.arguments.extract_if(.., |it| it.name == EARLIER_TYPE);
+        let earlier = Vec::from_iter(earlier.map(|it| it.value));
+
         if let Some(default) = body.take("default") {
-            let value = variable.accept(&constant(&default)?);
+            let mut value = constant(&default)?;
+            for written in earlier {
+                let converted = Constraint::of(written)?.apply(&value);
+                value = converted.map_err(|error| error.at(default.span()))?;
+            }
+
+            let value = variable.accept(&value);
             variable.default = Some(value.map_err(|error| error.at(default.span()))?);
         }
 

@@ -36,12 +36,16 @@ pub(crate) struct Dynamic {
 
 impl Content {
     pub(super) fn read(mut body: Body, schema: &Schema) -> Result<Self> {
+        let native_blocks = body.blocks.len();
         for nested in &schema.blocks {
             body.recognize_blocks(&nested.name, label_count(nested))?;
         }
         if schema.attribute("dynamic").is_none() {
             body.recognize_blocks("dynamic", 1)?;
         }
+
+        // Those of JSON were found type by type, and a `dynamic` block may stand before the others.
+        body.blocks[native_blocks..].sort_by_key(|it| it.span.offset());
 
         let mut content = Self::default();
         for mut argument in body.arguments {
