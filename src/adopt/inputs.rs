@@ -13,6 +13,8 @@ pub struct Inputs {
     pub(crate) values: BTreeMap<String, Expr>,
     /// The variables whose values come from `TF_VAR_NAME`.
     pub(crate) from_environment: BTreeSet<String>,
+    /// Those whose values come from a file that git ignores.
+    pub(crate) from_ignored_file: BTreeSet<String>,
 }
 
 impl Inputs {
@@ -24,6 +26,7 @@ impl Inputs {
         folder: &Folder,
         variable: &dyn Fn(&str) -> Option<String>,
         files: &[PathBuf],
+        is_ignored: &dyn Fn(&Path) -> bool,
     ) -> Result<Self, ReadError> {
         let (root, mut inputs) = (folder, Self::default());
         for (_, block) in root.all("variable") {
@@ -52,8 +55,15 @@ impl Inputs {
             .map(Path::new)
             .chain(files.iter().map(PathBuf::as_path))
         {
-            for (name, value) in read_file(&root.dir.join(path), &path.display().to_string())? {
+            let absolute = root.dir.join(path);
+            let is_ignored = is_ignored(&absolute);
+            for (name, value) in read_file(&absolute, &path.display().to_string())? {
                 inputs.from_environment.remove(&name);
+                if is_ignored {
+                    inputs.from_ignored_file.insert(name.clone());
+                } else {
+                    inputs.from_ignored_file.remove(&name);
+                }
                 inputs.values.insert(name, value);
             }
         }

@@ -116,14 +116,20 @@ pub fn module_root(disk: &Disk, dir: &Path) -> Option<PathBuf> {
 /// Endings that editors and Windows put behind the name of a text.
 const ADDED: [&str; 4] = [".txt", ".text", ".rtf", ".md"];
 
-/// Returns the files whose names almost end in `.cue`, such as `B.CUE` or `b.cue.txt`. Nothing
-/// reads them.
+/// Returns the files whose names almost end in `.cue`, such as `B.CUE` or `b.cue.txt`, and those
+/// that declare a resource although CUE takes them for tools. Nothing reads them.
 ///
 /// # Errors
 /// Fails if the directory can't be read.
 pub fn misnamed(files: &InputFiles, directory: &Path) -> io::Result<Vec<String>> {
-    let mut names = Disk::new(files).files(directory)?.known;
-    names.retain(|name| is_misnamed(name));
+    let disk = Disk::new(files);
+    let has_resource = |name: &str| {
+        let bytes = disk.bytes(directory.join(name));
+        bytes.is_ok_and(|it| decode(&it).text.contains("#Resource."))
+    };
+
+    let mut names = disk.files(directory)?.known;
+    names.retain(|name| is_misnamed(name) || name.ends_with("_tool.cue") && has_resource(name));
     Ok(names)
 }
 

@@ -21,6 +21,10 @@ pub(crate) struct Tags {
     variables: Option<HashMap<String, String>>,
     /// The names of the fields that take a value.
     declared: HashSet<String>,
+    /// The names that an `@if` has asked for in vain.
+    unset: HashSet<String>,
+    /// The tags that were given a short name as their value, each with that name.
+    spelt_out: Vec<(String, String)>,
     /// The fields that took one.
     pub(crate) taken: Vec<Taken>,
 }
@@ -120,6 +124,9 @@ impl Tags {
                 (*used, found) = (true, true);
             }
         }
+        if !found {
+            self.unset.insert(name.to_owned());
+        }
         found
     }
 
@@ -179,6 +186,9 @@ impl Tags {
             if *name == tag.name {
                 *used = true;
                 found.push(value.clone());
+                if tag.short.contains(value) {
+                    self.spelt_out.push((name.clone(), value.clone()));
+                }
             }
         }
         for (name, used) in &mut self.names {
@@ -215,6 +225,17 @@ impl Tags {
             } else {
                 format!("no @if or @tag has the name \"{name}\"")
             }));
+        }
+
+        // Both spellings may select one state, and only the short one would have all its resources.
+        let mut missed = self
+            .spelt_out
+            .iter()
+            .filter(|(_, it)| self.unset.contains(it));
+        if strict && let Some((name, value)) = missed.next() {
+            problems.push(Problem::new(format!(
+                "-t {name}={value} does not count for @if({value}); write -t {value}"
+            )));
         }
     }
 }

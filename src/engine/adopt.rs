@@ -90,6 +90,7 @@ impl Project {
             &folder,
             &|name| context.platform.variable(name),
             &options.var_files,
+            &|path| context.git().ignores(path),
         )
         .map_err(wrong)?;
 

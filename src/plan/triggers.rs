@@ -109,7 +109,10 @@ impl Triggers {
         let mut changed = self.changed_literals(record);
         for (key, digest) in self.digests.iter().filter(|(key, _)| !is_literal(key)) {
             let name = key.strip_suffix(APPLIED).unwrap_or(key);
-            let has_changed = match (recorded.get(key), recorded.get(name), &digest.earlier) {
+            let was = recorded
+                .get(key)
+                .or_else(|| self.under_other_index(key, record));
+            let has_changed = match (was, recorded.get(name), &digest.earlier) {
                 (Some(was), ..) => digest.now.as_ref() != Some(was),
                 // An upgrade of the provider changes these values too.
                 (None, Some(was), Some((values, changes))) => {
@@ -122,6 +125,17 @@ impl Triggers {
         }
         changed.sort();
         changed
+    }
+
+    /// Returns the recorded digest of a trigger whose loop has come to read another element of its
+    /// list. That element is a part of the name, and shifts when an earlier one is added.
+    fn under_other_index<'a>(&self, key: &str, record: &'a Record) -> Option<&'a String> {
+        let wanted = without_indexes(key)?;
+        let mut recorded = record.extras.triggers.iter();
+        let (_, digest) = recorded.find(|(name, _)| {
+            !self.digests.contains_key(*name) && without_indexes(name).as_ref() == Some(&wanted)
+        })?;
+        Some(digest)
     }
 
     /// Returns the new literals if they have replaced recorded ones.
@@ -206,6 +220,13 @@ impl LastChange {
             Self::Never => false,
         }
     }
+}
+
+/// Returns the paths in a name that are no elements of lists, if it has both kinds.
+fn without_indexes(name: &str) -> Option<Vec<&str>> {
+    let paths = name.strip_suffix(APPLIED).unwrap_or(name).split(" and ");
+    let (elements, others): (Vec<_>, Vec<_>) = paths.partition(|it| it.ends_with(']'));
+    (!elements.is_empty() && !others.is_empty()).then_some(others)
 }
 
 fn is_literal(name: &str) -> bool {

@@ -206,6 +206,16 @@ impl Scope<'_> {
         }
 
         let triggers = self.references(lifecycle_argument(block, "replace_triggered_by"));
+        for trigger in &triggers {
+            let named = self.folder.block(&format!("resource.{trigger}"));
+            if named.is_some_and(|it| it.body.get("count").or(it.body.get("for_each")).is_some()) {
+                let text = format!(
+                    "adding or removing an instance of {trigger} now replaces this resource too. \
+                     List an attribute of the instances that matter."
+                );
+                self.remark(block.line, "lifecycle", text);
+            }
+        }
         if !triggers.is_empty() {
             fields.push(format!("replace_triggered_by: [{}]", triggers.join(", ")));
         }

@@ -217,6 +217,12 @@ impl Scope<'_> {
             );
         }
 
+        if !is_secret && !is_ephemeral && self.shared.job.inputs.from_ignored_file.contains(name) {
+            let text =
+                format!("{name} comes from a file that git ignores, so it is in {SECRETS}.cue.");
+            self.remark(block.line, "secret", text);
+        }
+
         let is_from_environment = self.shared.job.inputs.from_environment.contains(name);
         if is_from_environment && !is_secret && !is_ephemeral {
             let text = format!("TF_VAR_{name} is no longer read, so its present value is copied.");
@@ -317,8 +323,9 @@ impl Scope<'_> {
                     } else {
                         text
                     };
+                    let is_private = is_secret || job.inputs.from_ignored_file.contains(name);
                     (
-                        if is_secret { SECRETS } else { "values" },
+                        if is_private { SECRETS } else { "values" },
                         format!("var: {label}: {text}\n"),
                     )
                 };

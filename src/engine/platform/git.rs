@@ -92,6 +92,12 @@ impl Git {
         Some(text.trim_end().strip_prefix("refs/heads/")?.to_owned())
     }
 
+    /// Returns true if git ignores a file. Outside of a checkout it ignores none.
+    pub(crate) fn ignores(&self, path: &Path) -> bool {
+        let path = path.to_string_lossy();
+        self.text(&["check-ignore", "--quiet", "--", &path]).is_ok()
+    }
+
     /// Returns true if the clone lacks older commits.
     ///
     /// # Errors

@@ -49,3 +49,19 @@ fn the_values_in_a_record_of_an_earlier_release_count_only_after_a_change() {
     assert!(has_changed("new", at(3000)));
     assert!(has_changed("new", LastChange::Pending));
 }
+
+#[test]
+fn a_trigger_stays_the_same_when_the_element_of_its_loop_shifts() {
+    let triggers =
+        |name: &str, value: &str| Triggers::new([(&name.to_owned(), Trigger::Value(value.into()))]);
+    let record = record_of(&triggers("vm.b.id and names[0]", "old"));
+
+    for (name, value, has_changed) in [
+        ("vm.b.id and names[1]", "new", true),
+        ("vm.b.id and names[1]", "old", false),
+        ("disk.b.id and names[0]", "new", false),
+    ] {
+        let changed = triggers(name, value).changed(&record);
+        assert_eq!(!changed.is_empty(), has_changed, "{name}, {value}");
+    }
+}

@@ -10,6 +10,7 @@
 //! wait for.
 
 mod gaps;
+mod groups;
 mod kind;
 
 use crate::cue::lifecycle;
@@ -89,7 +90,12 @@ pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors
     stack.reverse();
 
     let mut errors = SpecErrors::default();
+    let mut stray_fields = Vec::new();
     while let Some((path, value)) = stack.pop() {
+        if groups::is_field_of_resource(view, value) {
+            stray_fields.push((path.clone(), value));
+        }
+
         let kind = kind_of(view, &path, value);
         let known_kind = kind.as_ref().ok().copied().flatten();
 
@@ -116,6 +122,9 @@ pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors
             }
             Err(error) => errors.append(error),
         }
+    }
+    for (path, field) in stray_fields {
+        errors.append(groups::check(view, &path, field, &discovery.found));
     }
     discovery.keep_nodes_in(&test_root);
     (discovery, errors)
