@@ -170,6 +170,7 @@ impl Protection {
         let exposed = if outcome.removed.is_empty() {
             Vec::new()
         } else {
+            warn_of_other_workspaces(context);
             with_secrets(context, &state)?
         };
         Ok(Protected {
@@ -177,6 +178,22 @@ impl Protection {
             removed: outcome.removed,
             exposed,
         })
+    }
+}
+
+/// Warns that a reader who is removed here can still read the other workspaces.
+fn warn_of_other_workspaces(context: &Context) {
+    match context.folder().map(|it| it.other_workspaces()) {
+        Some(Ok(others)) if !others.is_empty() => context.warn(&format!(
+            "each workspace has a seal of its own, so run {} in these too: {}",
+            context.command("protect rekey"),
+            others.join(", ")
+        )),
+        Some(Err(error)) => {
+            let summary = "other workspaces may need a rekey too, and can't be listed";
+            context.warn_of_errors(summary, error.diagnostics());
+        }
+        Some(Ok(_)) | None => {}
     }
 }
 

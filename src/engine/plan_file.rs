@@ -43,8 +43,12 @@ impl PlanFile {
     /// long.
     ///
     /// # Errors
-    /// Fails if the path can't be written.
+    /// Fails if the path can't be written, or if the plan would have to be encrypted and can't be.
     pub(crate) fn to_write(context: &Context, path: &Path) -> Result<Self, Error> {
+        if let Some(folder) = context.folder() {
+            folder.refuse_clear_plan()?;
+        }
+
         let file = Self::new(context, path);
         if path
             .extension()

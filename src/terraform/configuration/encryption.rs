@@ -18,13 +18,15 @@ const VARIABLE: &str = "TF_ENCRYPTION";
 const AES_GCM: &str = "method.aes_gcm.";
 const UNENCRYPTED: &str = "method.unencrypted.";
 
-/// The state files that a key is for.
+/// The files that a key is for.
 #[derive(Clone, Copy)]
 pub enum Encrypted {
     /// That of the root.
     OwnState,
     /// Those that `terraform_remote_state` reads.
     RemoteStates,
+    /// The saved plans.
+    Plans,
 }
 
 /// A key provider of the method `aes_gcm`.
@@ -48,6 +50,7 @@ struct Merged {
     /// Each `enforced` of the state. A later block can't lift an earlier one.
     enforced: Vec<Expression>,
     remote_states: Vec<Body>,
+    plan: Option<Body>,
 }
 
 impl Configuration {
@@ -74,6 +77,17 @@ impl Configuration {
             .first()
             .is_some_and(|it| !it.starts_with(UNENCRYPTED))
             || self.is_enforced(&merged)?)
+    }
+
+    /// Returns true if OpenTofu would encrypt a saved plan.
+    ///
+    /// # Errors
+    /// Fails if the blocks are wrong.
+    pub fn encrypts_plans(&self) -> Result<bool, Vec<Diagnostic>> {
+        let methods = self.merged_encryption()?.methods(Encrypted::Plans)?;
+        Ok(methods
+            .first()
+            .is_some_and(|it| !it.starts_with(UNENCRYPTED)))
     }
 
     /// Returns the keys that may open some state files: that of each method, and then those of its
@@ -144,6 +158,11 @@ impl Merged {
             lay_over(self.state.get_or_insert_default(), state.body);
         }
 
+        if let Some(mut plan) = body.take_block("plan")? {
+            plan.body.recognize_blocks("fallback", 0)?;
+            lay_over(self.plan.get_or_insert_default(), plan.body);
+        }
+
         if let Some(mut remote) = body.take_block("remote_state_data_sources")? {
             let named = remote.body.take_blocks("remote_state_data_source", 1)?;
             let all = named.into_iter().chain(remote.body.take_block("default")?);
@@ -157,6 +176,7 @@ impl Merged {
         let targets = match files {
             Encrypted::OwnState => self.state.as_slice(),
             Encrypted::RemoteStates => &self.remote_states,
+            Encrypted::Plans => self.plan.as_slice(),
         };
 
         let mut methods = Vec::new();

@@ -97,9 +97,7 @@ impl Folder<'_> {
 
     /// Returns true if the folder or `TF_ENCRYPTION` wants the root's own state encrypted.
     pub(super) fn has_encryption(&self, backend: &Backend) -> Result<bool, Error> {
-        let is_mentioned =
-            backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some();
-        if !is_mentioned || backend.is_bypassed {
+        if !self.mentions_encryption(backend) || backend.is_bypassed {
             return Ok(false);
         }
         if let Some(known) = self.folder_facts.is_encrypted.get() {
@@ -113,6 +111,38 @@ impl Folder<'_> {
         Ok(*self.folder_facts.is_encrypted.get_or_init(|| is_encrypted))
     }
 
+    fn mentions_encryption(&self, backend: &Backend) -> bool {
+        backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some()
+    }
+
+    /// Fails if the folder wants its saved plans encrypted, which only a sealed state does.
+    pub(crate) fn refuse_clear_plan(&self) -> Result<(), Error> {
+        let settings = self.settings()?;
+        let Some(backend) = settings
+            .backend
+            .as_ref()
+            .filter(|it| self.mentions_encryption(it))
+        else {
+            return Ok(());
+        };
+        let is_wanted = self
+            .read_root()?
+            .encrypts_plans()
+            .map_err(Error::Specification)?;
+        if !is_wanted || self.storage.open_as_stored(&settings.state)?.is_sealed() {
+            return Ok(());
+        }
+
+        let error = Diagnostic::error(format!(
+            "the folder asks for encrypted plans, and {} is not sealed",
+            settings.state
+        ));
+        let help = format!("run {}", self.command("protect init --encrypt"));
+        Err(Error::Failed(vec![
+            error.at(backend.encryption.as_ref()).with_help(help),
+        ]))
+    }
+
     /// Fails if a flag would write records of an encrypted state into a clear file.
     pub(crate) fn refuse_clear_copy(&self, flag: &str) -> Result<(), Error> {
         match &self.settings()?.backend {
@@ -124,6 +154,16 @@ impl Folder<'_> {
         }
     }
 
+    /// Returns true if a state is not sealed, although the folder or an encrypted file asks for that.
+    pub(super) fn lacks_seal(
+        &self,
+        backend: &Backend,
+        state: &State,
+        has_encrypted_file: bool,
+    ) -> Result<bool, Error> {
+        Ok(!state.is_sealed() && (has_encrypted_file || self.has_encryption(backend)?))
+    }
+
     /// Fails if a state is not sealed, although the folder or an encrypted file asks for that.
     pub(super) fn require_seal(
         &self,
@@ -131,7 +171,7 @@ impl Folder<'_> {
         state: &State,
         has_encrypted_file: bool,
     ) -> Result<(), Error> {
-        if state.is_sealed() || !has_encrypted_file && !self.has_encryption(backend)? {
+        if !self.lacks_seal(backend, state, has_encrypted_file)? {
             return Ok(());
         }
         let error = Diagnostic::error(format!(

@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
 use pravo_model::meta::TfstateSync;
-use pravo_model::{Data, StateLocation, json};
+use pravo_model::{Data, Diagnostic, StateLocation, json};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Options, Place, SavedBackend, saved_backend};
 use pravo_terraform::{Assignment, Configuration};
@@ -173,6 +173,10 @@ impl Switch<'_> {
             }
         }
 
+        if migrations.is_empty() {
+            self.refuse_unknown_origin(old)?;
+        }
+
         let mut moved = Vec::new();
         for migration in migrations.into_values() {
             if !migration.old.has_same_backend(&migration.backend.place) {
@@ -182,6 +186,33 @@ impl Switch<'_> {
         }
         self.after.own.state = None;
         Ok(moved)
+    }
+
+    /// Fails if the state may lie at a location that this checkout has never seen. A server has no
+    /// pointer to it, and its file is out of date unless the state publishes.
+    fn refuse_unknown_origin(&self, old: &Place) -> Result<(), Error> {
+        let settings = self.settings(&self.after, &old.workspace)?;
+        let is_on_server = old.tfstate.as_ref().is_some_and(|it| it.server.is_some());
+        let Some(backend) = settings.backend.filter(|it| it.is_state_named) else {
+            return Ok(());
+        };
+        if !is_on_server
+            || !old.has_same_backend(&backend.place)
+            || settings.publish_tfstate != Some(false)
+        {
+            return Ok(());
+        }
+
+        let error = Diagnostic::error(format!(
+            "there is no state at {}, and this checkout knows of none to take there",
+            settings.state
+        ));
+        let help = format!(
+            "if pravo has one elsewhere, run {} with its old location first; otherwise leave out \
+             -migrate-state",
+            self.context.command("init")
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     /// Finds the records of one workspace. Returns `None` if nothing has to be taken along.

@@ -31,6 +31,18 @@ impl Project {
     }
 }
 
+impl Folder<'_> {
+    /// Returns the workspaces that have a state in the backend, without the current one.
+    pub(crate) fn other_workspaces(&self) -> Result<Vec<String>, Error> {
+        let mut names = BTreeSet::from([DEFAULT.to_owned()]);
+        if let Some(place) = tfstate(&self.settings()?) {
+            names.extend(in_backend(self, place)?);
+        }
+        names.remove(&of(self)?);
+        Ok(Vec::from_iter(names))
+    }
+}
+
 /// The workspaces of a Terraform folder. Each has a state of its own.
 #[derive(Clone, Debug)]
 pub struct Workspaces {

@@ -43,7 +43,7 @@ impl Folder<'_> {
             .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
         let mut file = match read_named(self, backend, path)? {
             Some(file) => file,
-            None if prefer.is_some() && self.misses_file(backend, &state, &sync) => {
+            None if prefer.is_some() && self.misses_file(backend, &state, &sync)? => {
                 empty_file(&state, &sync)
             }
             None => {
@@ -118,11 +118,21 @@ impl Folder<'_> {
     }
 
     /// Returns true if the user has to say what a missing file means.
-    fn misses_file(&self, backend: &Backend, state: &State, sync: &TfstateSync) -> bool {
-        match (self.publishing(backend, state), &backend.place.tfstate) {
-            (Publishing::OnDisk, _) => sync.has_seen_file(),
-            (publishing, Some(place)) => needs_file(publishing, place, sync),
-            (_, None) => false,
-        }
+    fn misses_file(
+        &self,
+        backend: &Backend,
+        state: &State,
+        sync: &TfstateSync,
+    ) -> Result<bool, Error> {
+        Ok(
+            match (self.publishing(backend, state), &backend.place.tfstate) {
+                (Publishing::OnDisk, _) => sync.has_seen_file(),
+                (publishing, Some(place)) => {
+                    needs_file(publishing, place, sync)
+                        || self.copy_without_file(backend, state)?.is_some()
+                }
+                (_, None) => false,
+            },
+        )
     }
 }

@@ -18,7 +18,7 @@ use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Diagnostic, json};
 use pravo_plan::{Action, Change, Plan};
-use pravo_spec::terraform::{Place, Tfstate};
+use pravo_spec::terraform::{Backend, Place, Tfstate};
 use pravo_store::State;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -56,10 +56,7 @@ impl Folder<'_> {
             serial: version.as_ref().map(|it| it.serial),
             seen_here: seen.map(|it| it.serial),
             newest: sync.last_serial(),
-            has_other_path: sync.path_in_repository().is_some_and(|before| {
-                self.path_in_repository(place)
-                    .is_some_and(|now| now != before)
-            }),
+            has_other_path: self.has_other_path(place, sync),
         });
         if let Some(version) = version.as_ref().filter(|_| age == Age::Current) {
             self.note_local_file(place, state, version);
@@ -70,6 +67,37 @@ impl Folder<'_> {
             is_missing: version.is_none(),
             is_set_back: age == Age::SetBack,
         }))
+    }
+
+    /// Returns the missing file of a state that does not publish, if its folder was copied or
+    /// renamed. People may delete such a file, so only the path in git tells.
+    pub(super) fn copy_without_file(
+        &self,
+        backend: &Backend,
+        state: &State,
+    ) -> Result<Option<FileBehind>, Error> {
+        let place = backend.place.tfstate.as_ref();
+        let place = place.filter(|it| it.is_local() && !backend.is_state_named);
+        let Some((place, sync)) = place.zip(sync_of(state)) else {
+            return Ok(None);
+        };
+
+        let is_copy = sync.has_seen_file()
+            && self.has_other_path(place, sync)
+            && read_text(self, place, sync)?.is_none()
+            && self.storage.has_records(state)?;
+        Ok(is_copy.then(|| FileBehind {
+            file: place.to_string(),
+            state: state.location().to_owned(),
+            is_missing: true,
+            is_set_back: true,
+        }))
+    }
+
+    fn has_other_path(&self, place: &Tfstate, sync: &TfstateSync) -> bool {
+        let now = || self.path_in_repository(place);
+        let before = sync.path_in_repository();
+        before.is_some_and(|before| now().is_some_and(|now| now != before))
     }
 
     /// Returns a local file that was deleted or put back, unless the state has nothing to lose.

@@ -75,7 +75,9 @@ impl Folder<'_> {
                     )));
                 }
 
-                self.require_seal(&backend, &state, file.is_encrypted)?;
+                if self.lacks_seal(&backend, &state, file.is_encrypted)? {
+                    return Err(self.unsealed_source(&old));
+                }
                 file.add_edges(&HashMap::new());
                 file.is_from_elsewhere = true;
                 let locker = self.claim(&backend, state)?;
@@ -107,6 +109,22 @@ impl Folder<'_> {
         let bound = self.storage.open_as_stored(&target)?;
         self.shelter_state(&backend, self.publishing(&backend, &bound));
         Ok(())
+    }
+
+    /// Returns the error for an encrypted file that has no state of pravo yet. None can be sealed
+    /// at the new place before this command has ended.
+    fn unsealed_source(&self, old: &Place) -> Error {
+        let error = Diagnostic::error(format!(
+            "the folder asks for encryption, and the workspace {} has no sealed state yet",
+            old.workspace
+        ));
+        let help = format!(
+            "with the old backend in the configuration, run {} and {} in that workspace; then \
+             migrate",
+            self.command("protect init --encrypt"),
+            self.command("apply")
+        );
+        Error::Failed(vec![error.with_help(help)])
     }
 
     /// Fails if the old local file was deleted or put back, as in a copy for another environment.

@@ -69,7 +69,7 @@ impl TfstateLink {
     /// it yet. Sets `stopped` to the stopped jobs whose changes the file then includes.
     fn publish(&mut self, stopped: &mut StoppedJobs, timeout: Duration) -> Result<(), Error> {
         if self.share.is_none() && !self.reopen_if_publishing()? {
-            return Ok(());
+            return self.note_path();
         }
         self.folder()
             .refuse_to_publish(&self.backend, &self.state)?;
@@ -95,17 +95,24 @@ impl TfstateLink {
         }
     }
 
-    /// Lets the state know where in git its current file lies, which reveals a copy of the folder.
+    /// Lets the state know where in git its local file belongs, which reveals a copy of the folder.
     fn note_path(&self) -> Result<(), Error> {
         let folder = self.folder();
-        let place = self
-            .place()
-            .filter(|_| self.publishing == Publishing::OnDisk);
+        let is_beside = match self.publishing {
+            Publishing::OnDisk => true,
+            Publishing::Off => !self.backend.is_state_named,
+            Publishing::UnderLock => false,
+        };
+        let place = self.place().filter(|it| it.is_local() && is_beside);
         let path = place.and_then(|it| folder.path_in_repository(it));
         let Some((path, sync)) = path.zip(sync_of(&self.state)) else {
             return Ok(());
         };
-        if sync.path_in_repository() == Some(&path) {
+        let is_copy = self.publishing == Publishing::Off
+            && folder
+                .copy_without_file(&self.backend, &self.state)?
+                .is_some();
+        if is_copy || sync.path_in_repository() == Some(&path) {
             return Ok(());
         }
 

@@ -302,6 +302,9 @@ impl Folder<'_> {
             TfstateStatus::Missing if sync.imported().is_none() && !sync.has_changes() => {
                 return check_digest().map(|()| Found::Known(None));
             }
+            TfstateStatus::Missing if publishing == Publishing::Off => {
+                return Ok(Found::Known(self.copy_without_file(backend, state)?));
+            }
             _ if publishing != Publishing::OnDisk => return Ok(Found::Known(None)),
             known => match self.look_at_local_file(place, state, known.digest())? {
                 Some(behind) if behind.is_set_back => {
