@@ -86,6 +86,16 @@ impl PlanResults {
         self.left_out.difference(&self.as_recorded)
     }
 
+    /// Returns the resources that differ from their records, and whose providers have another
+    /// configuration than those say. They are sorted.
+    pub(super) fn differing_under_other_config(&self) -> Vec<&Address> {
+        let reads = self.reads.iter();
+        let differing = reads.filter(|(_, (_, found))| *found == ReadResult::UnderOtherConfig);
+        let mut addresses = Vec::from_iter(differing.map(|(address, _)| address));
+        addresses.sort_unstable_by_key(|it| it.as_str());
+        addresses
+    }
+
     /// Returns true if `-skip-unmerged` leaves a node out, and lets its record stand in for it.
     pub(super) fn stands_in(&self, context: &RunContext, node: &Address) -> bool {
         let scope = context.findings.branch.as_ref().map(|it| &it.scope);

@@ -178,6 +178,9 @@ pub struct ChangeExtras {
     /// True if those are known not to explain all that has changed in its configuration.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_also_edited: bool,
+    /// True for the delete of an object whose record has `prevent_destroy`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lifts_protection: bool,
     /// Warnings about this node, one line each.
     pub warnings: Vec<String>,
     /// The transaction that applied it, where a saved plan is applied in parts.
@@ -204,6 +207,7 @@ impl SharedDefault for ChangeExtras {
         commands: Vec::new(),
         links: Vec::new(),
         is_also_edited: false,
+        lifts_protection: false,
         warnings: Vec::new(),
         applied: None,
     };

@@ -257,6 +257,25 @@ pub fn before_drift(planned: &Change) -> Option<Data> {
 }
 
 impl Drifted {
+    /// Describes a resource that was read under another configuration of its provider, and that
+    /// differs from its record. It has a `planned` change unless nothing was planned.
+    pub fn unrecorded(address: &Address, planned: Option<&Change>) -> Self {
+        match planned {
+            Some(change) => Self {
+                gone: change.action == Action::Create,
+                ..Self::of(change, change.is_change())
+            },
+            None => Self {
+                address: address.clone(),
+                gone: false,
+                action: None,
+                reasons: Vec::new(),
+                needs_change: true,
+                outside_change: None,
+            },
+        }
+    }
+
     fn of(change: &Change, needs_change: bool) -> Self {
         let reasons = change.reasons.iter();
         Self {

@@ -6,7 +6,6 @@ use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use pravo_model::{Address, Lock, Term};
 use pravo_plan::DeferredWork;
-use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, ReplaceOrder, reach};
 use std::collections::{HashMap, HashSet};
 
@@ -81,19 +80,16 @@ pub(in crate::planner) fn warnings(results: &PlanResults) -> Vec<String> {
     all
 }
 
-/// Names the resources whose differences a search for drift can't report as drift.
+/// Names the resources whose differences a search for drift reports, but does not record.
 pub(in crate::planner) fn under_other_config(
     graph: &ResourceGraph,
     results: &PlanResults,
 ) -> Option<String> {
-    let reads = results.reads.iter();
-    let differing = reads.filter(|(_, (_, found))| *found == ReadResult::UnderOtherConfig);
-    let mut names = Vec::from_iter(differing.map(|(address, _)| address));
-    names.sort_unstable_by_key(|it| it.as_str());
+    let names = results.differing_under_other_config();
     (!names.is_empty()).then(|| {
         format!(
             "these differ from their records, which may be due to the changed configuration of \
-             their provider and is not counted as drift (run {}): {}",
+             their provider and is not recorded as drift (run {}): {}",
             graph.command("plan"),
             graph.list(names)
         )

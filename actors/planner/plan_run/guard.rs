@@ -9,7 +9,7 @@ use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Record};
 use pravo_plan::decide::destroy::{DestroyDecision, DestroyRefusal};
-use pravo_plan::{Action, Path, Reason};
+use pravo_plan::{Action, Change, Path, Reason};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
@@ -17,6 +17,16 @@ impl PlanRun<'_> {
     pub(super) fn gate(&self, going: BTreeSet<Address>) -> DestroyGate {
         let records = self.results.records.clone();
         DestroyGate::new(&self.context.graph, records, self.options.destroys(), going)
+    }
+
+    /// Marks the deletes that only the removal of a protection allows, so that a policy sees that.
+    pub(super) fn mark_lifted_protections(&self, changes: &mut [Change]) {
+        for change in changes.iter_mut().filter(|it| it.action == Action::Delete) {
+            let record = self.results.records.get(&change.address);
+            if record.is_some_and(|it| it.recorded_lifecycle().prevent_destroy) {
+                change.extras.lifts_protection = true;
+            }
+        }
     }
 
     /// Notes which old objects are spared, and which must not be destroyed.

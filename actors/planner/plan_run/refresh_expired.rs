@@ -10,11 +10,11 @@ use crate::node::plan::{PlanGoal, PlanWork};
 use crate::planner::context::RunContext;
 use crate::planner::{FindDrift, Inbox, gather, removed};
 use crate::run::{Drift, RunError};
-use pravo_model::{Mode, Record, TransactionKind};
+use pravo_model::{Address, Mode, Record, TransactionKind};
 use pravo_plan::drift::{DriftReport, Drifted, before_drift};
 use pravo_plan::{Change, Reason, reach};
 use pravo_store::Versioned;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 /// Reports the drift that is known, also where some records could not be read.
@@ -27,13 +27,14 @@ pub(in crate::planner) async fn find_drift(
     let limit = options.drift_limit;
     let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
     let recorded = run.results.records.clone();
-    let (mut planned, mut unread) = (Vec::new(), Vec::new());
+    let (mut planned, mut unread) = (Vec::new(), BTreeSet::new());
     let found = match limit {
         Some(limit) => run.logged_refresh_expired(limit).await,
         None => run.logged_plan().await.map(|plan| {
             let report = DriftReport::of(&plan);
             planned = plan.changes;
-            unread = plan.postponed.awaiting_provider;
+            unread.extend(plan.postponed.awaiting_provider);
+            unread.extend(run.unread_waiting_records());
             (report, plan.warnings)
         }),
     };
@@ -45,20 +46,29 @@ pub(in crate::planner) async fn find_drift(
         },
     };
 
-    if !unread.is_empty() && !report.is_drift() {
-        let error = RunError::failed(format!(
-            "these can't be checked for drift, because their provider waits for a change that is \
-             not applied: {}",
-            context.graph.list(Vec::from_iter(&unread))
-        ));
-        return Err(error.with_advice("apply that change first"));
-    }
-
     let planned = HashMap::<_, _>::from_iter(planned.iter().map(|it| (&it.address, it)));
     for drifted in report.changed.iter_mut().filter(|it| !it.gone) {
         let earlier = recorded.get(&drifted.address).map(|it| &it.value);
         let change = run.outside_change(earlier, planned.get(&drifted.address).copied());
         drifted.outside_change = change.await.map(Box::new);
+    }
+
+    // A check that runs under another role would otherwise never find anything.
+    let reported = HashSet::<_>::from_iter(report.changed.iter().map(|it| it.address.clone()));
+    for address in run.results.differing_under_other_config() {
+        if !reported.contains(address) {
+            let unrecorded = Drifted::unrecorded(address, planned.get(address).copied());
+            report.changed.push(unrecorded);
+        }
+    }
+
+    if !unread.is_empty() && !report.is_drift() {
+        let error = RunError::failed(format!(
+            "these can't be checked for drift, because they or their provider wait for a change \
+             that is not applied: {}",
+            context.graph.list(Vec::from_iter(&unread))
+        ));
+        return Err(error.with_advice("apply that change first"));
     }
 
     if report.is_drift() && run.context.findings.is_state_temporary {
@@ -76,6 +86,21 @@ pub(in crate::planner) async fn find_drift(
 }
 
 impl PlanRun<'_> {
+    /// Returns the recorded resources that a plan has not read, because it leaves them to the next.
+    fn unread_waiting_records(&self) -> impl Iterator<Item = Address> {
+        let results = &self.results;
+        let is_unread = |record: &Record| {
+            let waits =
+                results.held.contains(&record.addr) || self.context.graph.undecided.keeps(record);
+            record.mode == Mode::Managed && waits && !results.reads.contains_key(&record.addr)
+        };
+
+        let records = results.records.indexed().map(|(_, stored)| &stored.value);
+        records
+            .filter(move |it| is_unread(it))
+            .map(|it| it.addr.clone())
+    }
+
     /// Returns the difference between a record as this run has found it, and as it has read it.
     /// Drift that an earlier run has recorded shows only in the planned change.
     async fn outside_change(

@@ -164,6 +164,10 @@ impl<'a> Entry<'a> {
 /// Returns the fields of `$lifecycle` that change, with their new values.
 fn lifecycle(change: &Change) -> Map<String, Value> {
     let mut fields = Map::new();
+    if change.extras.lifts_protection {
+        fields.insert("prevent_destroy".to_owned(), false.into());
+    }
+
     for reason in &change.reasons {
         if let Reason::LifecycleChanged(was, now) = reason {
             let changed = was.changed_fields(*now);

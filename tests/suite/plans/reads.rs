@@ -122,7 +122,11 @@ fn a_difference_under_another_provider_configuration_leaves_no_trace() {
         let reported = estate.ends(0, "plan");
         has(&reported, planned);
         assert!(!reported.contains("drifted"), "{reported}");
-        has(&estate.ends(0, "drift"), "is not counted as drift");
+        has(
+            &estate.ends(2, "drift -changes-only"),
+            "is not recorded as drift",
+        );
+        estate.ends(2, "drift -due");
         assert_eq!(estate.record("x"), record);
         configure(&estate, "endpoint: \"one\"");
         estate.rules = json!([]);
