@@ -25,6 +25,7 @@ pub use files::ChangedFiles;
 pub use merged::MainCheckout;
 
 pub(crate) use commit_config::BaseConfig;
+pub(crate) use comparison::LOG_LIMIT_OF_BRANCH;
 pub(crate) use edits::EditScope;
 pub(crate) use foreign::{Foreign, Item};
 pub(crate) use merged::MergedScope;

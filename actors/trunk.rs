@@ -328,6 +328,16 @@ impl<'a> JobOrder<'a> {
     }
 }
 
+/// Returns true if `other` is a later commit than `own` of the same pull request. After an amend
+/// or a rebase only their times tell.
+pub(crate) fn is_later_push(ancestry: &dyn Ancestry, own: &str, other: &str) -> bool {
+    match ancestry.relations(own, &[other])[..] {
+        [CommitRelation::Newer] => true,
+        [CommitRelation::Unrelated] => ancestry.header(other).time > ancestry.header(own).time,
+        _ => false,
+    }
+}
+
 /// Returns the error for an apply that would undo a newer commit.
 pub fn older_commit(summary: String) -> RunError {
     let help = "apply the newest commit; to go back on purpose, pass -allow-older";

@@ -14,7 +14,7 @@ use pravo_store::{Records, State};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of transactions in which a plan with `-base` looks for a write that no record names.
-pub(super) const LOG_LIMIT_OF_BRANCH: usize = 200;
+pub(crate) const LOG_LIMIT_OF_BRANCH: usize = 200;
 
 /// The same for `-skip-unmerged`, which runs less often, and would undo a write that it misses.
 pub(super) const LOG_LIMIT_OF_MAIN: usize = 1000;
@@ -47,7 +47,8 @@ pub(super) struct Case {
     /// Its last write, if that is known.
     write: Option<LastWrite>,
     author: Author,
-    recorded: Option<ConfigDigests>,
+    /// The configuration that the state has for it.
+    pub(super) recorded: Option<ConfigDigests>,
     /// The transaction that has written its record.
     txn: Option<TransactionId>,
     is_data: bool,
@@ -135,22 +136,19 @@ impl Comparison {
         commits.map(str::to_owned).collect()
     }
 
-    /// Treats such writes as the work of another branch, if `is_foreign` says so. That gets the
-    /// item, its last write, and the configuration that the state has for it.
+    /// Treats writes of the branch as the work of another, if `is_foreign` says so.
     pub(super) fn disown(
         &mut self,
         base: &CommitConfig,
-        history: &History,
-        is_foreign: impl Fn(&Item, &LastWrite, Option<&ConfigDigests>) -> bool,
+        is_foreign: impl Fn(&Item, &Case, &LastWrite) -> bool,
     ) {
         for (item, case) in &mut self.cases {
-            let recorded = case.recorded.as_ref();
-            if case.commit_by_name(history).is_some()
-                && let Some(write) = &case.write
+            if let Some(write) = &case.write
                 && let Some(branch) = &write.branch
-                && is_foreign(item, write, recorded)
+                && is_foreign(item, case, write)
             {
-                case.evidence.writer = branch.seen_from(recorded, base.digests_of(item).as_ref());
+                let in_base = base.digests_of(item);
+                case.evidence.writer = branch.seen_from(case.recorded.as_ref(), in_base.as_ref());
             }
         }
     }
@@ -364,6 +362,17 @@ impl Case {
     pub(super) fn trusts_commit(&self) -> bool {
         let Evidence { writer, base, .. } = self.evidence;
         writer == Writer::Base && base == ConfigMatch::Differs && !self.is_data
+    }
+
+    /// Returns true if the branch has written it last, and has since dropped that edit.
+    pub(super) fn takes_back(&self) -> bool {
+        let Evidence {
+            writer,
+            own,
+            is_edited,
+            ..
+        } = self.evidence;
+        writer == Writer::Own && own != ConfigMatch::Same && !is_edited
     }
 
     /// Returns the commit of its last write, if only the name makes that the branch's own.

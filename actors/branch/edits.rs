@@ -7,7 +7,7 @@ use super::writers::{History, LastWrite};
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
-use crate::trunk::{Ancestry, CommitRelation};
+use crate::trunk::{Ancestry, is_later_push};
 use pravo_model::branch::{BranchEdits, BranchName, MergeStatus, PlannedEdit};
 use pravo_model::policy::PolicyChange;
 use pravo_model::{Address, Mode, Record};
@@ -73,6 +73,11 @@ impl BranchOrigin {
 }
 
 impl EditScope {
+    /// Returns some nodes, and all that depend on them in the base.
+    pub(crate) fn dependents_in_base(&self, nodes: Vec<&Address>) -> BTreeSet<Address> {
+        self.base.with_dependents(nodes)
+    }
+
     /// Returns the configuration that the base has for a resource, if its record has no digest.
     pub(crate) fn unrecorded(&self, address: &Address) -> Option<BaseConfig<'_>> {
         self.base.unrecorded(address)
@@ -118,34 +123,27 @@ impl BranchComparison {
         })
     }
 
-    /// Returns true if the branch would change work that only its name makes its own.
-    pub fn relies_on_name(&self) -> bool {
-        !self.comparison.commits_by_name(&self.history).is_empty()
+    /// Returns true if the branch would change work that may have been merged by another way.
+    pub fn may_undo_merged_work(&self) -> bool {
+        let mut cases = self.comparison.cases.values();
+        cases.any(|it| it.takes_back() || it.commit_by_name(&self.history).is_some())
     }
 
     /// Gives up the work of the commits that came after `head`. The job of an older push may run
     /// late, or again, and must not take back a newer one.
     pub fn leave_later_commits(&mut self, head: &str, ancestry: &dyn Ancestry) {
         let mut later = self.comparison.commits_by_name(&self.history);
-        later.retain(|commit| match ancestry.relations(head, &[commit])[..] {
-            [CommitRelation::Newer] => true,
-            [CommitRelation::Unrelated] => {
-                ancestry.header(commit).time > ancestry.header(head).time
-            }
-            _ => false,
-        });
+        later.retain(|commit| is_later_push(ancestry, head, commit));
 
-        self.comparison
-            .disown(&self.base, &self.history, |_, write, _| {
-                write
-                    .commit
-                    .as_ref()
-                    .is_some_and(|it| later.contains(&it.hash))
-            });
+        self.comparison.disown(&self.base, |_, case, _| {
+            let commit = case.commit_by_name(&self.history);
+            commit.is_some_and(|it| later.contains(it))
+        });
     }
 
     /// Gives up the work that the branch of `-base` has by now, at the commit `tip`. It comes from
-    /// an earlier branch of the same name. Without the configuration of that commit, any work may.
+    /// an earlier branch of the same name, from a cherry-pick, or from a squashed lower branch.
+    /// Without the configuration of that commit, any work of the name may.
     pub fn leave_merged_work(
         &mut self,
         tip: String,
@@ -153,13 +151,17 @@ impl BranchComparison {
         ancestry: Arc<dyn Ancestry>,
     ) {
         let main = History::of_main(tip, ancestry);
-        self.comparison
-            .disown(&self.base, &self.history, |item, write, recorded| {
-                config.is_none_or(|config| {
-                    let writer = main.writer(write, recorded, config.digests_of(item).as_ref());
-                    matches!(writer, Writer::Base | Writer::Named(MergeStatus::Merged))
-                })
-            });
+        self.comparison.disown(&self.base, |item, case, write| {
+            let is_by_name = case.commit_by_name(&self.history).is_some();
+            let Some(config) = config else {
+                return is_by_name;
+            };
+
+            let in_main = config.digests_of(item);
+            let writer = main.writer(write, case.recorded.as_ref(), in_main.as_ref());
+            let is_merged = matches!(writer, Writer::Base | Writer::Named(MergeStatus::Merged));
+            is_merged && (is_by_name || case.takes_back())
+        });
     }
 
     /// Returns the part that the branch edits.

@@ -51,7 +51,7 @@ impl ApplyRun<'_> {
         else {
             return Ok(());
         };
-        if !has_other_apply(state, start, &self.txn).await {
+        if !has_other_apply(state, start, Some(&self.txn)).await {
             return Ok(());
         }
 

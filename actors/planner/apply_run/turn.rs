@@ -125,8 +125,13 @@ pub(super) async fn take(
         return Err(older_commit(sentence.clone()));
     }
 
-    let is_whole =
-        plan.seen.is_whole && !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
+    let is_all_selected = !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
+    let is_whole = plan.seen.is_whole && is_all_selected;
+
+    // Such a job takes over no work, but older jobs of the main branch must not follow it.
+    if plan.seen.is_all_merged_work && is_all_selected {
+        claim_root(context, plan).await?;
+    }
 
     // An older job may have applied between this plan and the mark that stops it. If the mark was
     // there before the plan read the state, that is ruled out.

@@ -14,7 +14,7 @@ use crate::run::RunError;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::{Address, Status, TransactionId, TransactionKind};
 use pravo_plan::refreshed::differs_in_unknown_argument;
-use pravo_plan::{Action, Change, EvaluationDigests};
+use pravo_plan::{Action, Change, EvaluationDigests, Plan};
 use pravo_provider::contract::check_result;
 use pravo_store::{Records, State};
 use std::sync::Arc;
@@ -40,7 +40,7 @@ impl<'a> ApplyRun<'a> {
 
         async move {
             match start {
-                Some(start) if has_update => has_other_apply(state, &start, &own).await,
+                Some(start) if has_update => has_other_apply(state, &start, Some(&own)).await,
                 _ => has_update,
             }
         }
@@ -181,12 +181,25 @@ async fn update_target(
     }))
 }
 
+/// Returns true if an apply may have run since a plan began, which has no transaction yet. A plan of
+/// an earlier release can't tell, and counts as not overtaken.
+pub(super) async fn is_overtaken(context: &RunContext, plan: &Plan) -> bool {
+    match &plan.seen.log_start {
+        Some(start) => has_other_apply(context.locker.state(), start, None).await,
+        None => false,
+    }
+}
+
 /// Returns false only if the log shows that no other apply has begun its work since `start`.
-pub(super) async fn has_other_apply(state: &State, start: &str, own: &TransactionId) -> bool {
+pub(super) async fn has_other_apply(
+    state: &State,
+    start: &str,
+    own: Option<&TransactionId>,
+) -> bool {
     let Ok(mut ids) = state.transaction_ids_after(start).await else {
         return true;
     };
-    ids.retain(|it| *it != own.to_string());
+    ids.retain(|it| own.is_none_or(|own| *it != own.to_string()));
     if ids.len() > MAX_ENTRIES_READ {
         return true;
     }

@@ -4,7 +4,7 @@ use super::PlanRun;
 use crate::branch::{Branch, EditScope, Foreign, Scope};
 use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
-use pravo_model::Address;
+use pravo_model::{Address, Mode, Record};
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Plan, Reason};
 use std::collections::BTreeSet;
@@ -90,6 +90,10 @@ impl PlanRun<'_> {
         let foreign = self.results.foreign.keys().filter(has_record);
         conflicts.extend(foreign.filter(|node| users.contains(node)));
 
+        if !scope.is_current {
+            conflicts.extend(self.users_since_base(scope, plan));
+        }
+
         // The files of this checkout are then not those from which the answer was recorded.
         let is_reader = |node| branch.may_read_files(node) && !scope.reached.contains(node);
         let differing = plan.changes.iter().filter(|change| {
@@ -98,6 +102,35 @@ impl PlanRun<'_> {
         conflicts.extend(differing.map(|it| &it.address).filter(|it| is_reader(*it)));
 
         self.refuse_conflicts(branch, conflicts)
+    }
+
+    /// Returns the resources that have come to use one that a branch removes, since its base. A
+    /// reference in place of an equal literal changes no configuration, so only the edges show it.
+    fn users_since_base(&self, scope: &EditScope, plan: &Plan) -> Vec<&Address> {
+        let removed = plan
+            .changes
+            .iter()
+            .filter(|it| it.removed && it.destroys_object());
+        let removed = Vec::from_iter(removed.map(|it| &it.address));
+        if removed.is_empty() {
+            return Vec::new();
+        }
+
+        let in_base = scope.dependents_in_base(removed.clone());
+        let removed = BTreeSet::from_iter(removed);
+        let is_new_user = |record: &&Record| {
+            record.mode == Mode::Managed
+                && record.dependencies.iter().any(|it| removed.contains(it))
+                && !in_base.contains(&record.addr)
+                && !scope.edited.contains(&record.addr)
+        };
+
+        let records = self
+            .results
+            .records
+            .indexed()
+            .map(|(_, stored)| &stored.value);
+        records.filter(is_new_user).map(|it| &it.addr).collect()
     }
 
     /// Returns the nodes of others for which the planned values make a difference. Only those are

@@ -2,6 +2,7 @@
 
 use super::PlanRun;
 use super::others::ConcurrentApplies;
+use crate::branch::Scope;
 use crate::options::RunGoal;
 use crate::planner::gather::PlannedWork;
 use crate::planner::others::{self, MAX_NAMED};
@@ -9,6 +10,7 @@ use crate::run::RunError;
 use crate::trunk::{CommitRelation, JobOrder, beyond_saved_plan, is_ranked};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Spelling};
+use pravo_plan::saved::Selection;
 use pravo_plan::{ObservedJobs, Plan, cover};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,9 +86,12 @@ impl PlanRun<'_> {
         running: &ConcurrentApplies,
         is_whole: bool,
     ) -> (ObservedJobs, Vec<String>) {
+        let scope = self.context.findings.branch.as_ref().map(|it| &it.scope);
         let alone = ObservedJobs {
             is_whole,
-            is_selected: !is_whole && self.context.findings.branch.is_none(),
+            is_all_merged_work: matches!(scope, Some(Scope::Merged(_)))
+                && matches!(self.options.selection, Selection::All),
+            is_selected: !is_whole && scope.is_none(),
             ..self.seen_alone()
         };
         let Some(job_order) = self

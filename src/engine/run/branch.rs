@@ -154,12 +154,12 @@ fn find_edits(
     let was = was.unwrap_or_default();
     let comparison = BranchComparison::new(was, own, origin.clone(), recorded, context.ancestry());
     let mut comparison = context.wait(comparison)?;
-    limit_name(pending_run, &base, records, &mut comparison);
+    limit_own_work(pending_run, &base, records, &mut comparison);
     context.wait(comparison.finish(recorded))
 }
 
-/// Keeps the name of a branch from owning work that is newer than the checkout, or already merged.
-fn limit_name(
+/// Keeps a branch from owning work that is newer than the checkout, or already merged.
+fn limit_own_work(
     pending_run: &PendingRun<'_>,
     base: &MergeBase,
     records: &Records,
@@ -169,7 +169,7 @@ fn limit_name(
     if let Some(head) = context.holder().commit {
         comparison.leave_later_commits(&head.hash, &*context.ancestry());
     }
-    if base.origin.is_current || !comparison.relies_on_name() {
+    if base.origin.is_current || !comparison.may_undo_merged_work() {
         return;
     }
 

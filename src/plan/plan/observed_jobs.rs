@@ -12,6 +12,9 @@ pub struct ObservedJobs {
     /// True if the plan is a part that `-only` or `-except` has selected, and not that of a branch.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_selected: bool,
+    /// True if the plan covers the whole root but the work of unmerged branches.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_all_merged_work: bool,
     /// The mark of the newest job.
     pub newest: NewestJobMark,
     /// A digest of the outputs, and of the resources that the plan does not change.
