@@ -6,12 +6,13 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tokio::sync::watch;
 
 /// Shared by the actors of one run, on their one thread.
 #[derive(Default)]
 pub(crate) struct Cancellation {
     interrupted: Cell<bool>,
-    calls_stopped: Cell<bool>,
+    calls_stopped: watch::Sender<bool>,
     error: RefCell<Option<RunError>>,
     /// True after an interrupt or a fatal error. Other threads read it.
     set: Arc<AtomicBool>,
@@ -63,12 +64,18 @@ impl Cancellation {
 
     /// Records that the providers are asked to break off their calls.
     pub(crate) fn stop_calls(&self) {
-        self.calls_stopped.set(true);
+        self.calls_stopped.send_replace(true);
     }
 
     /// Returns true if they were asked to, so that a failed call may have done half of its work.
     pub(crate) fn are_calls_stopped(&self) -> bool {
-        self.calls_stopped.get()
+        *self.calls_stopped.borrow()
+    }
+
+    /// Waits until they are asked to.
+    pub(crate) async fn calls_stopped(&self) {
+        // The sender is a part of `self`, so it outlives the wait.
+        drop(self.calls_stopped.subscribe().wait_for(|it| *it).await);
     }
 
     /// Returns true if the user interrupted the run.

@@ -271,6 +271,11 @@ impl ResourceGraph {
         own.unwrap_or(self.conventions.dependents_see)
     }
 
+    /// Returns true if the root has a condition that may depend on the result of an apply.
+    pub(crate) fn has_conditions(&self) -> bool {
+        self.checked.is_some()
+    }
+
     /// Returns the nodes that the root's conditions read, without those that are held, are left
     /// out, or depend on one of `unfinished`. Returns `None` if there is nothing to check.
     pub(crate) fn checked_nodes<'a>(

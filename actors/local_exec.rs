@@ -3,9 +3,7 @@
 use pravo_spec::terraform::Process;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::pin::pin;
 use std::process::{ExitStatus, Stdio};
-use std::time::Duration;
 use std::{fmt, io};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::net::unix::pipe;
@@ -13,10 +11,6 @@ use tokio::process::Command;
 
 /// The length in bytes at which a line is broken.
 const MAX_LINE: u64 = 1 << 16;
-
-/// The time for which output is still read after a command has ended. A process that it has left in
-/// the background may never close the pipe.
-const GRACE: Duration = Duration::from_secs(2);
 
 /// The permission to run commands, with the surroundings that they get.
 #[derive(Clone)]
@@ -28,11 +22,16 @@ pub struct LocalExec {
 }
 
 impl LocalExec {
-    /// Runs a process to its end, and calls `print` with each line of its two streams.
+    /// Runs a process, and calls `print` with each line of its two streams. The process is killed
+    /// once `stopped` is ready.
+    ///
+    /// As in OpenTofu, its background jobs are waited for as long as they hold those streams. They
+    /// would die at their next line if nobody read it.
     pub(crate) async fn run(
         &self,
         process: &Process,
         print: impl FnMut(&str),
+        stopped: impl Future<Output = ()>,
     ) -> io::Result<ExitStatus> {
         let (program, arguments) = process
             .words
@@ -52,12 +51,18 @@ impl LocalExec {
             .kill_on_drop(true)
             .spawn()?;
 
-        let mut reading = pin!(read_lines(output, print));
+        let finished = async {
+            read_lines(output, print).await?;
+            child.wait().await
+        };
         tokio::select! {
-            read = &mut reading => read?,
-            _ = child.wait() => tokio::time::timeout(GRACE, reading).await.unwrap_or(Ok(()))?,
+            biased;
+            status = finished => status,
+            () = stopped => {
+                child.kill().await?;
+                Err(io::ErrorKind::Interrupted.into())
+            }
         }
-        child.wait().await
     }
 }
 

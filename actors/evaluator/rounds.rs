@@ -50,6 +50,16 @@ pub(crate) struct FindLinks(pub(crate) LinkQuestion);
 #[rtype(result = "Result<Vec<Diagnostic>, SpecErrors>")]
 pub(crate) struct CheckConditions(pub(crate) Vec<usize>);
 
+/// Returns true if only an apply can decide one of the conditions that were last checked.
+#[derive(Message)]
+#[rtype(result = "bool")]
+pub(crate) struct HasUnknownConditions;
+
+/// Checks the conditions of all that a node depends on, which must be applied.
+#[derive(Message)]
+#[rtype(result = "Result<(), SpecErrors>")]
+pub(crate) struct CheckDependencies(pub(crate) usize);
+
 /// Returns the configuration of each of these nodes, with the values of this plan.
 #[derive(Message)]
 #[rtype(result = "Vec<NodeDescription>")]
@@ -88,6 +98,22 @@ impl Handler<CheckConditions> for Evaluator {
 
     fn handle(&mut self, asked: CheckConditions, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.check_conditions(&asked.0))
+    }
+}
+
+impl Handler<HasUnknownConditions> for Evaluator {
+    type Result = bool;
+
+    fn handle(&mut self, _: HasUnknownConditions, _: &mut Self::Context) -> bool {
+        self.state().has_unknown_conditions()
+    }
+}
+
+impl Handler<CheckDependencies> for Evaluator {
+    type Result = Result<(), SpecErrors>;
+
+    fn handle(&mut self, asked: CheckDependencies, _: &mut Self::Context) -> Self::Result {
+        self.state().check_dependencies(asked.0)
     }
 }
 

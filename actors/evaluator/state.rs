@@ -204,6 +204,8 @@ struct NodeEvalState {
 
     /// True if the values of all its dependencies have been filled in.
     above: bool,
+    /// True once its conditions, and those of all its dependencies, have held in this apply.
+    has_passed: bool,
     /// The digest of all its inputs, or `None` while one of them waits for an apply.
     inputs: Option<InputDigest>,
     /// The digest of its published values, once a dependent has needed it.
@@ -343,6 +345,9 @@ impl EvalState {
     pub(crate) fn begin_apply(&mut self) {
         if let Some(root) = self.spec.evaluated() {
             root.begin_apply();
+        }
+        for node in &mut self.nodes {
+            node.has_passed = false;
         }
         self.providers.retain(|_, it| it.config.is_wholly_known());
     }

@@ -145,6 +145,9 @@ impl Run<'_> {
             return Err(StepFailure::NotStarted);
         }
 
+        if self.part == ChangePart::Make && !change.removed {
+            self.check_dependencies().await?;
+        }
         if let Some(node) = declared {
             if !change.removed && !node.decl.extras.lifecycle.triggers.is_empty() {
                 self.triggers = self.evaluate_triggers(node).await?;

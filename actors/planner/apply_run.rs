@@ -22,6 +22,7 @@ mod node_task;
 mod order;
 mod outputs;
 mod policies;
+mod pushes;
 mod restore;
 mod review;
 mod side_effects;
@@ -155,11 +156,13 @@ async fn apply_part(
     let undone = context.locker.undo_unconfirmed(&plan.carried).await;
     undone.map_err(|refusal| RunError::rejected("apply", &refusal, &context.graph.spelling))?;
 
-    // An empty plan needs a transaction only to log drift, or to mark the reads of a saved plan.
+    // An empty plan needs a transaction only to log drift, or to decide a condition. A saved one
+    // also needs it to mark its reads, and to be compared with what others have applied since.
     let has_drift = unused
         .keys()
         .any(|it| plan.carried.refreshes.contains_key(it));
-    if plan.is_empty() && !has_drift && (unused.is_empty() || !is_saved) {
+    let is_idle = plan.is_empty() && !has_drift && !plan.has_unknown_conditions;
+    if is_idle && (!is_saved || unused.is_empty() && !updates::is_overtaken(context, &plan).await) {
         if later.is_empty() {
             carried::write_alone(context, &plan).await?;
         }
@@ -209,6 +212,7 @@ async fn apply_part(
         is_saved,
         later_answers: BTreeMap::new(),
         applied_by_others: BTreeMap::new(),
+        removed_by_others: Vec::new(),
         later,
         is_last,
         txn,
@@ -249,6 +253,8 @@ struct ApplyRun<'a> {
     later_answers: BTreeMap<Address, Arc<Data>>,
     /// The resources that others have applied since a saved plan, each with true if it uses that.
     applied_by_others: BTreeMap<Address, bool>,
+    /// The resources that a saved plan of the whole root keeps, and that others have removed since.
+    removed_by_others: Vec<Address>,
     /// The nodes whose changes wait for a later apply.
     later: Vec<Address>,
     /// True if no other part of the plan follows, and no job is awaited.
@@ -337,9 +343,16 @@ impl ApplyRun<'_> {
     /// steps.
     async fn begin_and_check(&mut self) -> Result<StepOrder, RunError> {
         let last_check = self.last_check.take();
-        let (begun, is_overtaken, checked) = tokio::join!(
+        let check_pushes = async {
+            if !self.is_saved {
+                return Ok(());
+            }
+            pushes::refuse_if_other_push_applied(self.context, &self.plan).await
+        };
+        let (begun, is_overtaken, in_order, checked) = tokio::join!(
             self.begin(),
             self.find_later_apply(),
+            check_pushes,
             self.check_plan(last_check)
         );
         begun?;
@@ -352,6 +365,8 @@ impl ApplyRun<'_> {
                 mut stored,
                 planned,
             } = checked?;
+            in_order?;
+            pushes::refuse_old_push(self.context, &self.plan, self.changes(), &planned).await?;
             if self.is_saved {
                 self.restore_and_check_values(&planned).await?;
             }

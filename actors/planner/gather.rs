@@ -209,6 +209,7 @@ impl PlannedWork {
             stopped: stopped.collect(),
             seen,
             branch: None,
+            has_unknown_conditions: false,
             scoped_reads: self.scoped_reads,
         }
     }

@@ -198,6 +198,7 @@ impl<'a> PlanRun<'a> {
         }
         self.mark_unused_answers(&mut work.changes).await?;
         self.mark_carried_answers(&mut work.changes);
+        self.mark_lifted_protections(&mut work.changes);
         self.add_links(&mut work.changes).await?;
 
         let running = self.running_beside(&work, is_whole);
@@ -225,6 +226,9 @@ impl<'a> PlanRun<'a> {
 
         plan.warnings
             .extend([of_skipped, of_running, of_commits].concat());
+        if self.options.goal == RunGoal::Match && covers_all_nodes && !plan.has_changes() {
+            plan.has_unknown_conditions = self.has_unknown_conditions().await?;
+        }
         self.add_digests(&mut plan).await?;
         Ok(plan)
     }

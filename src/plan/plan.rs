@@ -329,6 +329,9 @@ pub struct Plan {
     /// The branch with its edits, if the plan was made with `-base` and the branch has a name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub branch: Option<Arc<BranchEdits>>,
+    /// True if the plan changes nothing, but has a condition that only its apply can decide.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unknown_conditions: bool,
     /// The number of resources that a scoped plan would have read, if this one has read all that
     /// were due.
     #[serde(skip)]

@@ -228,6 +228,28 @@ pub trait Language: Send {
         Ok(Vec::new())
     }
 
+    /// Returns true if only an apply can decide one of those conditions.
+    fn has_unknown_conditions(&self) -> bool {
+        false
+    }
+
+    /// Checks the conditions of a node that is applied, or that needs no change.
+    ///
+    /// # Errors
+    /// Returns the first that is false.
+    fn check_finished(&mut self, _address: &Address) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
+    /// Checks the conditions that a node waits for without reading them. All that it depends on
+    /// must be applied.
+    ///
+    /// # Errors
+    /// Returns the first that is false.
+    fn check_awaited(&mut self, _address: &Address) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
     /// Returns the root as a Terraform folder, if it is one. The actors never call this.
     fn as_terraform(&mut self) -> Option<&mut Folder> {
         None

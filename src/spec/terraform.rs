@@ -394,6 +394,18 @@ impl Language for Folder {
         Ok(self.evaluation.check()?)
     }
 
+    fn has_unknown_conditions(&self) -> bool {
+        self.evaluation.has_unknown_conditions()
+    }
+
+    fn check_finished(&mut self, address: &Address) -> Result<(), SpecErrors> {
+        Ok(self.evaluation.check_finished(self.node(address)?)?)
+    }
+
+    fn check_awaited(&mut self, address: &Address) -> Result<(), SpecErrors> {
+        Ok(self.evaluation.check_awaited(self.node(address)?)?)
+    }
+
     fn as_terraform(&mut self) -> Option<&mut Self> {
         Some(self)
     }

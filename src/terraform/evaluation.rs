@@ -16,6 +16,7 @@ mod decode;
 mod edges;
 mod expand;
 mod frame;
+mod gates;
 mod imports;
 mod items;
 mod judge;
@@ -47,6 +48,7 @@ use crate::expression::{Evaluator, Site, evaluate};
 use crate::host::Installation;
 use crate::module::names::{Item, Target};
 use crate::module::resource::{Category, Resource};
+use crate::program::graph::Symbol;
 use crate::program::{Linked, Program, uses};
 use crate::syntax::Expression;
 use crate::value::{Marks, Value};
@@ -71,8 +73,12 @@ pub struct Evaluation {
     /// The values that a caller has given, by the indexes of their variables.
     inputs: FxHashMap<usize, caller::Input>,
     cells: Cells,
-    /// The cells that fail while the nodes are unknown, and are tried again at the end.
+    /// The cells that fail while the nodes are unknown, or whose conditions wait for the time of the
+    /// apply. They are tried again at the end.
     doubtful: FxHashSet<(usize, Item)>,
+    /// The entries of `depends_on` whose conditions have held in this apply, each with the instance
+    /// of the module in which it is written.
+    passed_gates: FxHashSet<(usize, Symbol)>,
     /// If true, a wrong cell is an error only for those that read it.
     is_lenient: bool,
     /// If false, the outputs of other roots are unknown.
@@ -137,6 +143,7 @@ impl Evaluation {
             inputs: FxHashMap::default(),
             cells: Cells::default(),
             doubtful: FxHashSet::default(),
+            passed_gates: FxHashSet::default(),
             is_lenient: false,
             reads_states: false,
             trace: None,
@@ -201,6 +208,7 @@ impl Evaluation {
     /// Gives `timestamp`, `uuid` and `bcrypt` their values from now on.
     pub fn begin_apply(&mut self) {
         self.impure = Some(RefCell::default());
+        self.passed_gates.clear();
         self.cells.clear();
     }
 

@@ -1,8 +1,9 @@
-//! Checks the values that a provider chose against the constraints of the specification.
+//! Checks the constraints and conditions of the specification, as values become known.
 
 use super::EvalState;
 use pravo_model::{Data, Diagnostic};
 use pravo_spec::SpecErrors;
+use rustc_hash::FxHashSet;
 use std::sync::Arc;
 
 impl EvalState {
@@ -50,5 +51,41 @@ impl EvalState {
             warning.map_texts(&|text| secrets.mask(text));
         }
         Ok(warnings)
+    }
+
+    pub(crate) fn has_unknown_conditions(&mut self) -> bool {
+        let root = self.spec.evaluated();
+        root.is_some_and(|root| root.has_unknown_conditions())
+    }
+
+    /// Checks the conditions of all that a node depends on, which must be applied. A node without a
+    /// change has no step of its own that could do so.
+    pub(crate) fn check_dependencies(&mut self, index: usize) -> Result<(), SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let direct = graph.graph.upstream(index);
+        self.fill(direct)?;
+
+        let mut unchecked = FxHashSet::default();
+        let mut open = direct.to_vec();
+        while let Some(above) = open.pop() {
+            if !self.nodes[above].has_passed && unchecked.insert(above) {
+                open.extend_from_slice(graph.graph.upstream(above));
+            }
+        }
+
+        let mut unchecked = Vec::from_iter(unchecked);
+        unchecked.sort_by_key(|above| self.ranks[*above]);
+        for above in unchecked {
+            let address = graph.graph.address(above);
+            let root = self.spec.language()?;
+            let awaited = root.check_awaited(address);
+            let checked = awaited.and_then(|()| root.check_finished(address));
+            self.redact_errors(checked)?;
+            self.nodes[above].has_passed = true;
+        }
+
+        let address = graph.graph.address(index);
+        let checked = self.spec.language()?.check_awaited(address);
+        self.redact_errors(checked)
     }
 }

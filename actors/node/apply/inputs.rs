@@ -2,6 +2,7 @@
 
 use super::{Run, StepFailure};
 use crate::diagnostics::not_ready;
+use crate::evaluator::rounds::CheckDependencies;
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{Configure, EvaluateConfig, EvaluateTriggers, Evaluator};
 use crate::graph::GraphNode;
@@ -25,6 +26,15 @@ impl<'a> Run<'a> {
         match self.context.evaluator.ask(message).await {
             Ok(evaluated) => evaluated.map_err(|errors| StepFailure::Failed(errors.into())),
             Err(error) => Err(StepFailure::Fatal(error)),
+        }
+    }
+
+    /// Fails if a condition that the node depends on has turned out to be false.
+    pub(super) async fn check_dependencies(&self) -> Result<(), StepFailure> {
+        let graph = &self.context.graph;
+        match graph.index(self.address) {
+            Some(index) if graph.has_conditions() => self.evaluate(CheckDependencies(index)).await,
+            _ => Ok(()),
         }
     }
 

@@ -13,6 +13,7 @@ use pravo_model::{Action as LoggedAction, Data, Diagnostic, Event, Operation, Re
 use pravo_spec::terraform::Command;
 use pravo_store::Versioned;
 use std::collections::VecDeque;
+use std::io;
 use std::sync::Arc;
 
 /// The number of a command's last lines that its error repeats.
@@ -117,11 +118,12 @@ impl Run<'_> {
         if command.has_secret {
             print("(the output is hidden, because the command gets a secret)");
         }
-        let running = local_exec.run(process, |line| {
+        let pass_on = |line: &str| {
             if !command.has_secret {
                 print(line);
             }
-        });
+        };
+        let running = local_exec.run(process, pass_on, context.cancellation.calls_stopped());
 
         let operation = match command.planned.when {
             ProvisionerPhase::Create => Operation::Create,
@@ -134,6 +136,9 @@ impl Run<'_> {
         {
             Ok(status) if status.success() => return Ok(()),
             Ok(status) => format!("failed with {status}"),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {
+                "was interrupted".to_owned()
+            }
             Err(error) => format!("can't be run with its interpreter and working_dir: {error}"),
         };
 

@@ -1,13 +1,16 @@
 //! Asks for a second opinion after an apply, and names the work that the apply left behind.
 
 use super::{ApplyRun, NodeTask};
-use crate::evaluator::FindReconfigured;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
-use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
+use crate::evaluator::state::{PublishedValue, ResultsToVerify, VerifyMismatch};
+use crate::evaluator::{FindReconfigured, Restore};
+use crate::node::recheck::look_up_again;
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
+use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 impl ApplyRun<'_> {
     /// Checks the conditions of a Terraform folder again, now that all values are known.
@@ -15,6 +18,8 @@ impl ApplyRun<'_> {
         let Some(nodes) = self.nodes_with_conditions(self.unapplied()) else {
             return Ok(());
         };
+        self.read_checks_again(&nodes).await?;
+
         for diagnostic in self.context.evaluator.ask(CheckConditions(nodes)).await?? {
             self.context.progress.emit(Event::Diagnosed {
                 addr: None,
@@ -22,6 +27,31 @@ impl ApplyRun<'_> {
             });
         }
         Ok(())
+    }
+
+    /// Reads the data sources of `check` blocks among some nodes, if the apply has changed an
+    /// object. Only their checks see the answers, so these are not recorded.
+    async fn read_checks_again(&self, nodes: &[usize]) -> Result<(), RunError> {
+        let context = self.context;
+        if self.losses == 0 && !self.tasks.iter().any(NodeTask::has_made_object) {
+            return Ok(());
+        }
+
+        let read = async |index: usize| {
+            let answer = look_up_again(&context.nodes, index).await;
+            let answer = answer.unwrap_or_else(|error| {
+                let address = context.graph.graph.address(index);
+                context.progress.warn_of_failed_check(address, &error);
+                None
+            });
+            let answer = Arc::new(answer.unwrap_or(Data::Unknown));
+            (index, PublishedValue::of(answer, false))
+        };
+
+        let is_in_check = |index: &usize| context.graph.nodes[*index].decl.extras.may_fail;
+        let due = nodes.iter().copied().filter(is_in_check);
+        let reads = stream::iter(due).map(&read).buffered(context.parallelism);
+        context.evaluator.ask(Restore(reads.collect().await)).await
     }
 
     /// Returns the nodes whose conditions concern this apply. The others wait for an `unapplied`
@@ -75,10 +105,12 @@ impl ApplyRun<'_> {
             let is_unreached = graph.index(address).is_some_and(|index| !reached[index]);
             self.is_saved && is_unreached || self.applied_by_others.contains_key(address)
         };
-        let outdated = Vec::from_iter(opinion.objections.extract_if(.., is_of_others));
+        let objected = opinion.objections.extract_if(.., is_of_others);
+        let mut outdated = Vec::from_iter(objected.map(|(address, _)| address));
+        outdated.extend(self.removed_by_others.iter().cloned());
         let mut warnings = Vec::new();
         if !outdated.is_empty() {
-            let names = graph.list(outdated.iter().map(|(address, _)| address));
+            let names = graph.list(&outdated);
             warnings.push(Diagnostic::warning(format!(
                 "changed by another apply since this plan was made, and now different from this \
                  {}: {names}; run {}",

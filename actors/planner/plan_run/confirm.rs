@@ -2,8 +2,9 @@
 
 use super::PlanRun;
 use crate::branch::Scope;
-use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
+use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions, HasUnknownConditions};
 use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
+use crate::planner::context::RunContext;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, Diagnostic, Mode, Spelling};
 use pravo_plan::Action;
@@ -27,6 +28,13 @@ impl PlanRun<'_> {
             None => warning.summary,
         });
         Ok(texts.collect())
+    }
+
+    pub(super) async fn has_unknown_conditions(&self) -> Result<bool, RunError> {
+        let RunContext {
+            graph, evaluator, ..
+        } = self.context;
+        Ok(graph.has_conditions() && evaluator.ask(HasUnknownConditions).await?)
     }
 
     /// Fails unless a plain evaluation agrees with each delete of an undeclared resource, and with

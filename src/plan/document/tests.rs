@@ -51,6 +51,7 @@ fn created() -> Change {
 
 fn plan() -> Plan {
     Plan {
+        has_unknown_conditions: false,
         scoped_reads: None,
         branch: None,
         policies: Vec::new(),

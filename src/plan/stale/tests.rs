@@ -30,6 +30,7 @@ fn plan() -> Plan {
         ("same", revision(1, "T1")),
     ];
     Plan {
+        has_unknown_conditions: false,
         scoped_reads: None,
         branch: None,
         policies: Vec::new(),

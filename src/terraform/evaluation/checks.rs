@@ -9,6 +9,7 @@ use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::{Need, Reached, Symbol};
 use pravo_model::Diagnostic;
+use pravo_model::terraform::checks::Status;
 
 impl Evaluation {
     /// Checks all conditions that the objects so far decide. Returns the warnings of the `check`
@@ -49,10 +50,57 @@ impl Evaluation {
                         }
                     }
                 }
+                // A plan evaluates those that it covers anyway.
+                Item::Output(_) if self.is_outermost(instance) && self.impure.is_none() => {}
                 _ => drop(errors.keep(self.item(instance, item))),
             }
         }
         errors.check().map(|()| warnings)
+    }
+
+    /// Returns true if a condition is still unknown, as one with `timestamp()` is in a plan.
+    pub fn has_unknown_conditions(&self) -> bool {
+        let mut items = self.checked_items();
+        items.any(|(instance, item)| self.is_condition_unknown(instance, item))
+    }
+
+    fn is_condition_unknown(&self, instance: usize, item: Item) -> bool {
+        let (conditions, nodes) = self.conditions_of(instance, item);
+        nodes.into_iter().any(|node| {
+            let frame = match node {
+                Some(node) => Frame::of_node(self, node),
+                None => Frame::of_item(self, instance, item),
+            };
+            let mut statuses = conditions.iter().map(|it| it.result(&frame).0);
+            statuses.any(|it| it == Status::Unknown)
+        })
+    }
+
+    /// Returns the conditions of an item, and the nodes that they hold for. An item that is no
+    /// resource has one `None`.
+    pub(super) fn conditions_of(
+        &self,
+        instance: usize,
+        item: Item,
+    ) -> (Vec<&Condition>, Vec<Option<usize>>) {
+        let text = self.text_of(instance);
+        let conditions = match item {
+            Item::Variable(index) => &text.variables[index].validations[..],
+            Item::Output(index) => &text.outputs[index].preconditions,
+            Item::Check(index) => &text.checks[index],
+            Item::Resource(index) => {
+                let nodes = self
+                    .tree
+                    .decided(instance, Item::ResourceKeys(index))
+                    .unwrap_or_default();
+                return (
+                    text.resources[index].conditions().collect(),
+                    nodes.map(Some).collect(),
+                );
+            }
+            _ => &[],
+        };
+        (conditions.iter().collect(), vec![None])
     }
 
     /// Returns true if a node's object has to pass conditions before anything may depend on it.
@@ -128,18 +176,21 @@ impl Evaluation {
     pub(super) fn try_all_cells(&mut self, errors: &mut Errors) {
         let mut doubtful = Vec::new();
         for (instance, item) in self.all_items() {
-            if let Item::Variable(_) | Item::Local(_) | Item::Output(_) = item
-                && let Err(error) = self.item(instance, item)
-            {
-                let may_be_wrong = self.is_lenient && !matches!(item, Item::Variable(_));
-                if may_be_wrong
-                    || self.may_be_expected(&error)
-                    || self.reads_nodes(self.symbol(instance, item))
-                {
+            if !matches!(item, Item::Variable(_) | Item::Local(_) | Item::Output(_)) {
+                continue;
+            }
+
+            let reads_nodes = || self.reads_nodes(self.symbol(instance, item));
+            let may_be_wrong = self.is_lenient && !matches!(item, Item::Variable(_));
+            match self.item(instance, item) {
+                Ok(_) if !reads_nodes() && self.is_condition_unknown(instance, item) => {
                     doubtful.push((instance, item));
-                } else {
-                    errors.add(error);
                 }
+                Ok(_) => {}
+                Err(error) if may_be_wrong || self.may_be_expected(&error) || reads_nodes() => {
+                    doubtful.push((instance, item));
+                }
+                Err(error) => errors.add(error),
             }
         }
         self.doubtful = doubtful.into_iter().collect();
@@ -150,9 +201,11 @@ impl Evaluation {
             let text = self.text_of(instance);
             let reads_nodes = || self.reads_nodes(self.symbol(instance, item));
             match item {
-                // A plan evaluates those that it covers anyway.
-                Item::Output(_) if self.is_outermost(instance) => false,
                 _ if self.is_validating() => false,
+                // An apply evaluates only those whose values change.
+                Item::Output(index) if self.is_outermost(instance) => {
+                    !text.outputs[index].preconditions.is_empty()
+                }
                 _ if self.doubtful.contains(&(instance, item)) => true,
                 Item::Check(_) => true,
                 Item::Resource(index) => text.resources[index].conditions().next().is_some(),

@@ -200,29 +200,6 @@ impl Evaluation {
         violations
     }
 
-    /// Returns the conditions of an item, and the nodes that they hold for. An item that is no
-    /// resource has one `None`.
-    fn conditions_of(&self, instance: usize, item: Item) -> (Vec<&Condition>, Vec<Option<usize>>) {
-        let text = self.text_of(instance);
-        let conditions = match item {
-            Item::Variable(index) => &text.variables[index].validations[..],
-            Item::Output(index) => &text.outputs[index].preconditions,
-            Item::Check(index) => &text.checks[index],
-            Item::Resource(index) => {
-                let nodes = self
-                    .tree
-                    .decided(instance, Item::ResourceKeys(index))
-                    .unwrap_or_default();
-                return (
-                    text.resources[index].conditions().collect(),
-                    nodes.map(Some).collect(),
-                );
-            }
-            _ => &[],
-        };
-        (conditions.iter().collect(), vec![None])
-    }
-
     fn violation(
         &self,
         instance: usize,

@@ -75,6 +75,24 @@ impl ApplyRun<'_> {
         self.applied_by_others = theirs
             .map(|it| (it.addr.clone(), inputs.contains(&it.addr)))
             .collect();
+
+        if self.plan.seen.is_whole && !self.plan.is_destroy() {
+            self.removed_by_others = self.missing_resources(records);
+        }
+    }
+
+    /// Returns the declared resources that have no record, and that the plan does not create.
+    fn missing_resources(&self, records: &RecordIndex) -> Vec<Address> {
+        let mut planned = BTreeSet::from_iter(self.unapplied());
+        planned.extend(&self.plan.postponed.held);
+
+        let declared = self.context.graph.nodes.iter().map(|it| &it.decl);
+        let resources = declared.filter(|it| it.mode == Mode::Managed);
+        let addresses = resources.map(|it| &it.address);
+        addresses
+            .filter(|it| records.get(it).is_none() && !planned.contains(it))
+            .cloned()
+            .collect()
     }
 
     /// Fails if another apply has made a resource that the plan reads use one that depends on it

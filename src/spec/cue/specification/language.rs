@@ -163,6 +163,20 @@ impl Language for Specification {
         self.check_calls()
     }
 
+    fn has_unknown_conditions(&self) -> bool {
+        self.calls.has_unknown_conditions()
+    }
+
+    fn check_finished(&mut self, address: &Address) -> Result<(), SpecErrors> {
+        let node = self.called_node(address);
+        node.map_or(Ok(()), |node| self.calls.check_finished(node))
+    }
+
+    fn check_awaited(&mut self, address: &Address) -> Result<(), SpecErrors> {
+        let node = self.called_node(address);
+        node.map_or(Ok(()), |node| self.calls.check_awaited(node))
+    }
+
     fn as_cue(&mut self) -> Option<&mut Specification> {
         Some(self)
     }

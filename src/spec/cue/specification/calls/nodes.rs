@@ -135,6 +135,23 @@ impl Calls {
             .map_err(|error| call.error(error))
     }
 
+    pub(crate) fn has_unknown_conditions(&self) -> bool {
+        let mut calls = self.list.iter();
+        calls.any(|call| call.evaluation.has_unknown_conditions())
+    }
+
+    pub(crate) fn check_finished(&self, node: Member) -> Result<(), SpecErrors> {
+        let call = &self.list[node.call];
+        let checked = call.evaluation.check_finished(node.index);
+        checked.map_err(|error| call.error(error))
+    }
+
+    pub(crate) fn check_awaited(&mut self, node: Member) -> Result<(), SpecErrors> {
+        let call = &mut self.list[node.call];
+        let checked = call.evaluation.check_awaited(node.index);
+        checked.map_err(|error| call.error(error))
+    }
+
     pub(crate) fn position_of(&self, node: Member, path: &AttributePath) -> Position {
         self.list[node.call]
             .evaluation
