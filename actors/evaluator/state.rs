@@ -44,7 +44,7 @@ pub(crate) use links::{Effect, LinkQuestion, Linked, Source};
 use pravo_store::Records;
 pub(crate) use providers::ProviderNow;
 pub(crate) use rounds::DiscoveredNodes;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -204,8 +204,6 @@ struct NodeEvalState {
 
     /// True if the values of all its dependencies have been filled in.
     above: bool,
-    /// True once its conditions, and those of all its dependencies, have held in this apply.
-    has_passed: bool,
     /// The digest of all its inputs, or `None` while one of them waits for an apply.
     inputs: Option<InputDigest>,
     /// The digest of its published values, once a dependent has needed it.
@@ -252,6 +250,9 @@ pub(crate) struct EvalState {
     /// The nodes that are seen as objects, and have got their values since the last were filled
     /// in.
     settled: Vec<usize>,
+    /// The nodes and groups whose conditions have held in this apply, with those of all their
+    /// dependencies.
+    passed: FxHashSet<usize>,
     /// The nodes that this plan has left to the next one, although they read no open container.
     deferred: Vec<Address>,
 }
@@ -270,6 +271,7 @@ impl EvalState {
             ephemerals: Vec::new(),
             is_applying: false,
             settled: Vec::new(),
+            passed: FxHashSet::default(),
             deferred: Vec::new(),
             spec,
             input: PlanInput::of(RecordIndex::new(&graph, Records::new()), Time::EPOCH),
@@ -304,6 +306,7 @@ impl EvalState {
         self.providers.clear();
         self.secrets = None;
         self.settled.clear();
+        self.passed.clear();
         self.groups.clear();
         self.flow.add_sources(&graph);
         self.graph = graph;
@@ -346,9 +349,7 @@ impl EvalState {
         if let Some(root) = self.spec.evaluated() {
             root.begin_apply();
         }
-        for node in &mut self.nodes {
-            node.has_passed = false;
-        }
+        self.passed.clear();
         self.providers.retain(|_, it| it.config.is_wholly_known());
     }
 

@@ -61,31 +61,44 @@ impl EvalState {
     /// Checks the conditions of all that a node depends on, which must be applied. A node without a
     /// change has no step of its own that could do so.
     pub(crate) fn check_dependencies(&mut self, index: usize) -> Result<(), SpecErrors> {
-        let graph = Arc::clone(&self.graph);
-        let direct = graph.graph.upstream(index);
-        self.fill(direct)?;
+        let graph = &Arc::clone(&self.graph).graph;
+        let unchecked = self.unchecked_above(index);
 
-        let mut unchecked = FxHashSet::default();
-        let mut open = direct.to_vec();
-        while let Some(above) = open.pop() {
-            if !self.nodes[above].has_passed && unchecked.insert(above) {
-                open.extend_from_slice(graph.graph.upstream(above));
-            }
-        }
+        let mut nodes = Vec::from_iter(unchecked.iter().copied().filter(|it| *it < graph.len()));
+        nodes.sort_by_key(|node| self.ranks[*node]);
+        self.fill(&nodes)?;
 
-        let mut unchecked = Vec::from_iter(unchecked);
-        unchecked.sort_by_key(|above| self.ranks[*above]);
-        for above in unchecked {
-            let address = graph.graph.address(above);
+        for node in nodes {
+            let address = graph.address(node);
             let root = self.spec.language()?;
             let awaited = root.check_awaited(address);
             let checked = awaited.and_then(|()| root.check_finished(address));
             self.redact_errors(checked)?;
-            self.nodes[above].has_passed = true;
         }
+        self.passed.extend(unchecked);
 
-        let address = graph.graph.address(index);
-        let checked = self.spec.language()?.check_awaited(address);
+        let checked = self.spec.language()?.check_awaited(graph.address(index));
         self.redact_errors(checked)
+    }
+
+    /// Returns the nodes and groups that a node depends on, also indirectly, and that have not
+    /// passed yet.
+    fn unchecked_above(&self, index: usize) -> FxHashSet<usize> {
+        let graph = &self.graph.graph;
+        let mut unchecked = FxHashSet::default();
+        let mut open = vec![index];
+
+        while let Some(below) = open.pop() {
+            for &above in graph
+                .upstream(below)
+                .iter()
+                .chain(graph.groups_before(below))
+            {
+                if !self.passed.contains(&above) && unchecked.insert(above) {
+                    open.push(above);
+                }
+            }
+        }
+        unchecked
     }
 }
