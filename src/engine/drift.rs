@@ -3,6 +3,7 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
+use crate::kind::folder::workspace;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Options, RunGoal, RunPurpose, Session};
@@ -88,6 +89,11 @@ impl Project {
             )));
         }
         drop(run);
+
+        // A check of a misspelt workspace would pass every night.
+        if found.report.total == 0 && context.is_folder() {
+            workspace::require(self, &workspace::of(&context)?)?;
+        }
 
         context.emit(&Event::PlanMade);
         for warning in &found.warnings {

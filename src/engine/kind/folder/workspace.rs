@@ -355,7 +355,8 @@ fn remove_directories(context: &Context, settings: &Settings) {
     }
 }
 
-fn require(project: &Project, name: &str) -> Result<(), Error> {
+/// Fails if a workspace does not exist.
+pub(crate) fn require(project: &Project, name: &str) -> Result<(), Error> {
     if project.workspaces().exists(name)? {
         return Ok(());
     }
