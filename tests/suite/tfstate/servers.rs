@@ -244,6 +244,30 @@ fn a_team_leaves_the_server_with_one_init() {
 }
 
 #[test]
+fn a_fresh_clone_does_not_claim_to_move_a_state_that_it_has_never_seen() {
+    let server = StateServer::start();
+    let estate = on_server("http", &server);
+    let settings = |path: &str| format!("publish_tfstate = false\nstate {{ path = \"{path}\" }}");
+    estate.world.write("pravo.hcl", settings("records"));
+    estate.ends(0, "init");
+    estate.ends(0, "apply -auto-approve -var note=new");
+
+    shell(&estate, "rm -r .terraform .pravo");
+    estate.world.write("pravo.hcl", settings("moved"));
+    has(
+        &estate.ends(1, "init -migrate-state"),
+        "this checkout knows of none to take there",
+    );
+
+    estate.world.write("pravo.hcl", settings("records"));
+    estate.ends(0, "init");
+    estate.ends(0, "state pull copy");
+    estate.world.write("pravo.hcl", settings("moved"));
+    estate.ends(0, "state push copy");
+    estate.ends(0, "plan -detailed-exitcode -var note=new");
+}
+
+#[test]
 fn leaving_a_server_takes_the_saved_login_and_trusts_no_404() {
     let server = StateServer::start();
     let estate = on_server("http", &server);

@@ -208,9 +208,10 @@ impl Switch<'_> {
             settings.state
         ));
         let help = format!(
-            "if pravo has one elsewhere, run {} with its old location first; otherwise leave out \
-             -migrate-state",
-            self.context.command("init")
+            "leave out -migrate-state; if pravo has a state elsewhere, run {} with its old \
+             location, and then {} with the new one",
+            self.context.command("state pull DIR"),
+            self.context.command("state push DIR")
         );
         Err(Error::Failed(vec![error.with_help(help)]))
     }
