@@ -73,8 +73,8 @@ pub struct Evaluation {
     /// The values that a caller has given, by the indexes of their variables.
     inputs: FxHashMap<usize, caller::Input>,
     cells: Cells,
-    /// The cells that fail while the nodes are unknown, or whose conditions wait for the time of the
-    /// apply. They are tried again at the end.
+    /// The cells that fail while the nodes are unknown, or whose conditions wait for the time of
+    /// the apply. They are tried again at the end.
     doubtful: FxHashSet<(usize, Item)>,
     /// The entries of `depends_on` whose conditions have held in this apply, each with the instance
     /// of the module in which it is written.

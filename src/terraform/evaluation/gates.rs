@@ -22,8 +22,8 @@ impl Evaluation {
         Ok(self.check_conditions(node, resource.conditions())?)
     }
 
-    /// Checks the variables and outputs that a node waits for with `depends_on`, also that of a call
-    /// around it. All that the node depends on must be applied.
+    /// Checks the variables and outputs that a node waits for with `depends_on`, also that of a
+    /// call around it. All that the node depends on must be applied.
     ///
     /// # Errors
     /// Returns the first condition that is false.

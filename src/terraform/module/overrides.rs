@@ -84,7 +84,7 @@ fn ignored_changes(lifecycle: &Body) -> Option<&Expression> {
     Some(&arguments.find(|it| it.name == "ignore_changes")?.value)
 }
 
-/// Keeps the type of a variable that gets another, because its default is converted to each in turn.
+/// Keeps the type of a variable that gets another. Its default is converted to each in turn.
 fn keep_earlier_type(old: &mut Body, new: &Body) {
     let is_set = |name: &str| new.arguments.iter().any(|it| it.name == name);
     if is_set("default") {

@@ -126,7 +126,7 @@ fn a_difference_under_another_provider_configuration_leaves_no_trace() {
             &estate.ends(2, "drift -changes-only"),
             "is not recorded as drift",
         );
-        estate.ends(2, "drift -due");
+        estate.ends(2, "drift");
         assert_eq!(estate.record("x"), record);
         configure(&estate, "endpoint: \"one\"");
         estate.rules = json!([]);

@@ -154,7 +154,7 @@ impl Folder<'_> {
         }
     }
 
-    /// Returns true if a state is not sealed, although the folder or an encrypted file asks for that.
+    /// Returns true if the folder or an encrypted file asks for a seal that a state lacks.
     pub(super) fn lacks_seal(
         &self,
         backend: &Backend,
