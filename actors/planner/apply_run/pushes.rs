@@ -1,12 +1,14 @@
 //! Keeps the pushes of one pull request in order.
 //!
-//! Their jobs may start late or be run again, and each plan covers only what its own commit edits.
-//! So the revisions of its records can't show that another push has come between. Only the log can.
+//! The CI job of a push may start late or be run again. Its plan covers only the resources that its
+//! own commit edits, and another push may have changed different ones. Comparing the revisions of
+//! the planned resources would miss that, so these checks read the transaction log instead.
 
 use crate::branch::LOG_LIMIT_OF_BRANCH;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::trunk::{is_later_push, older_commit};
+use pravo_model::branch::BranchEdits;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Action, Address, Status, Transaction, TransactionId};
 use pravo_plan::{Change, Plan};
@@ -29,10 +31,7 @@ pub(super) async fn refuse_if_other_push_applied(
 
     for transaction in applies_after(context, start).await? {
         if let Some(commit) = commit_of(&transaction).filter(|it| *it != own.hash)
-            && transaction
-                .branch
-                .as_ref()
-                .is_some_and(|it| it.branch == edits.branch)
+            && is_of_branch(&transaction, edits)
         {
             let reason = format!(
                 "the commit {} of this branch has been applied since",
@@ -93,12 +92,8 @@ pub(super) async fn refuse_old_push<'a>(
             )));
         }
 
-        let is_of_branch = transaction
-            .branch
-            .as_ref()
-            .is_some_and(|it| it.branch == edits.branch);
         if let Some(commit) = commit
-            && is_of_branch
+            && is_of_branch(transaction, edits)
             && is_later_push(ancestry, &own.hash, commit)
         {
             return Err(older_commit(format!(
@@ -119,6 +114,11 @@ async fn applies_after(context: &RunContext, start: &str) -> Result<Vec<Transact
     let mut transactions = state.some_transactions(&ids).await.into_whole()?;
     transactions.retain(|it| it.status != Status::Rejected);
     Ok(transactions)
+}
+
+fn is_of_branch(transaction: &Transaction, own: &BranchEdits) -> bool {
+    let applied = transaction.branch.as_ref();
+    applied.is_some_and(|it| it.branch == own.branch)
 }
 
 fn commit_of(transaction: &Transaction) -> Option<&str> {
