@@ -67,10 +67,7 @@ impl Evaluation {
     fn is_condition_unknown(&self, instance: usize, item: Item) -> bool {
         let (conditions, nodes) = self.conditions_of(instance, item);
         nodes.into_iter().any(|node| {
-            let frame = match node {
-                Some(node) => Frame::of_node(self, node),
-                None => Frame::of_item(self, instance, item),
-            };
+            let frame = Frame::of_condition(self, instance, item, node);
             let mut statuses = conditions.iter().map(|it| it.result(&frame).0);
             statuses.any(|it| it == Status::Unknown)
         })

@@ -57,6 +57,20 @@ impl<'a> Frame<'a> {
         )
     }
 
+    /// Returns the frame in which a condition of an item is evaluated. That of a resource is
+    /// evaluated once for each of its nodes.
+    pub(super) fn of_condition(
+        evaluation: &'a Evaluation,
+        instance: usize,
+        item: Item,
+        node: Option<usize>,
+    ) -> Self {
+        match node {
+            Some(node) => Self::of_node(evaluation, node),
+            None => Self::of_item(evaluation, instance, item),
+        }
+    }
+
     pub(super) fn of_node(evaluation: &'a Evaluation, node: usize) -> Self {
         Self {
             node: Some(node),

@@ -207,10 +207,7 @@ impl Evaluation {
         node: Option<usize>,
         condition: &Condition,
     ) -> Option<Violation> {
-        let frame = node.map_or_else(
-            || Frame::of_item(self, instance, item),
-            |it| Frame::of_node(self, it),
-        );
+        let frame = Frame::of_condition(self, instance, item, node);
         let name = || {
             node.map_or_else(
                 || self.describe(instance, item),
