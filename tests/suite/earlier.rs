@@ -500,3 +500,47 @@ fn objects_from_behind_an_empty_provider_block_are_neither_lost_nor_made_again()
     earlier.ok("plan -detailed-exitcode -var release=2");
     assert_eq!(objects(), before);
 }
+
+#[test]
+fn an_earlier_plan_with_many_edges_applies() {
+    let earlier = Earlier::unpack("2daa72a-edges");
+    earlier.assert_opens_whole();
+
+    has(
+        &earlier.ok("apply secret.plan"),
+        "22 added, 0 changed, 2 destroyed",
+    );
+    earlier.ok("plan -detailed-exitcode -var servers=12");
+}
+
+#[test]
+fn an_earlier_certificate_and_input_file_plan_no_change() {
+    let earlier = Earlier::unpack("2daa72a-certificate");
+    earlier.assert_opens_whole();
+    earlier.ok("plan -detailed-exitcode");
+    earlier.ok("plan -detailed-exitcode -full -refresh=all");
+
+    has(
+        &earlier.ok("apply secret.plan"),
+        "1 added, 0 changed, 1 destroyed",
+    );
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn the_notes_of_earlier_branches_are_followed_with_git() {
+    let earlier = Earlier::unpack("2daa72a-branches");
+    earlier.world.shell("sh -e history.sh");
+    earlier.assert_opens_whole();
+
+    // The squashed branch is a part of main, and the work of the open one stays.
+    has(
+        &earlier.ok("apply secret.plan"),
+        "1 added, 0 changed, 1 destroyed",
+    );
+    earlier.ok("apply -auto-approve -skip-unmerged");
+    has(&earlier.ok("state list"), "terraform_data.db");
+
+    earlier.world.shell("git checkout -q database");
+    earlier.ok("plan -detailed-exitcode -base main");
+}
