@@ -3,5 +3,4 @@
 mod bad_input;
 mod functions;
 mod mistakes;
-mod public_items;
 mod rules;
