@@ -32,7 +32,9 @@ const NONCE: &str = "pravo-nonce";
 /// The maximum size of an object that is read.
 const MAX_BYTES: usize = 4 << 30;
 
-const RIGHT_TO_WRITE: &str =
+const RIGHT_TO_WRITE: &str = "s3:PutObject";
+
+const RIGHT_TO_WRITE_FIRST: &str =
     "s3:PutObject, and encrypt or kms_key_id in its settings if the bucket demands encryption";
 
 pub(crate) struct S3 {
@@ -171,12 +173,23 @@ impl S3 {
 
         let answer = match in_time(bytes.len(), request.send()).await? {
             Err(error) if is_lost_race(&error) => return Ok(None),
-            answer => answer.map_err(needing(RIGHT_TO_WRITE))?,
+            answer => answer.map_err(needing(self.right_to_write(key)))?,
         };
         if let Some(expiration) = answer.expiration().filter(|_| self.has_to_last(key)) {
             self.meter.note_expiration(expiration);
         }
         Tag::answered(answer.e_tag()).map(Some)
+    }
+
+    /// A bucket that demands encryption refuses the first write of a command, which is that of the
+    /// metadata, a lock or the probe. A later denial has another cause.
+    fn right_to_write(&self, key: &str) -> &'static str {
+        let own = key.strip_prefix(&self.location.prefix).unwrap_or(key);
+        if own == META || own.starts_with("locks/") {
+            RIGHT_TO_WRITE_FIRST
+        } else {
+            RIGHT_TO_WRITE
+        }
     }
 
     /// Returns true for the objects of a state that may go unwritten for years.

@@ -3,7 +3,6 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::workspace;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Options, RunGoal, RunPurpose, Session};
@@ -67,7 +66,8 @@ impl Project {
     /// Reads the recorded resources from their providers, as `pravo drift` does.
     ///
     /// # Errors
-    /// Fails if no drift was found before the failure. Otherwise that is in [`Drift::error`].
+    /// Fails if the root has no state. Any other failure that follows the first drift is in
+    /// [`Drift::error`].
     pub fn drift(&self, options: &DriftOptions) -> Result<Drift, Error> {
         let context = Context::begin(self);
         let session = Options {
@@ -81,19 +81,7 @@ impl Project {
         let run = Run::start(&context, session, &options.cancel)?;
         let spelling = run.spelling.clone();
         let found = run.call(Session::drift)?;
-        if found.report.total == 0 && run.seal.is_none() && context.storage.wants_seal() {
-            return Err(Error::failed(format!(
-                "the root has a readers file, but no sealed state; restore that, or begin one \
-                 with {}",
-                context.command("protect init")
-            )));
-        }
         drop(run);
-
-        // A check of a misspelt workspace would pass every night.
-        if found.report.total == 0 && context.is_folder() {
-            workspace::require(self, &workspace::of(&context)?)?;
-        }
 
         context.emit(&Event::PlanMade);
         for warning in &found.warnings {

@@ -12,6 +12,7 @@ use pravo_seal::protect::{self, Outcome};
 use pravo_seal::{Access, Identity};
 use pravo_store::State;
 use std::path::PathBuf;
+use std::time::Duration;
 
 pub use pravo_model::policy::Role;
 pub use pravo_seal::protect::{Admissions, Work};
@@ -72,7 +73,8 @@ impl Keys {
     /// Fails if the identity or the readers file is missing or wrong.
     pub fn prepare(&self, work: Work, allow_local: bool) -> Result<Protection, Error> {
         let context = Context::begin(&self.project);
-        let location = context.settings()?.state;
+        let settings = context.settings()?;
+        let location = settings.state.clone();
         if work == Work::Init && !allow_local && matches!(location, StateLocation::Local(_)) {
             return Err(Error::failed(format!(
                 "{location} is a directory on the machine that holds your identity, so a seal \
@@ -84,7 +86,7 @@ impl Keys {
             context.storage.open_as_stored(&location)?,
         );
         if let Some(folder) = context.folder().filter(|_| work == Work::Init) {
-            folder.check_before_seal(&stored, context.is_tfstate_ahead())?;
+            folder.check_before_seal(&settings, &stored)?;
         }
 
         let description = match work {
@@ -167,6 +169,10 @@ impl Protection {
         }
         let state = context.storage.open(location)?;
         log(context, &state, &self.description)?;
+        if work != Work::Rekey {
+            context.catch_up(Duration::ZERO)?;
+        }
+
         let exposed = if outcome.removed.is_empty() {
             Vec::new()
         } else {

@@ -1,14 +1,15 @@
-//! The kinds of root, and the opening of a root's state.
+//! The kinds of root.
 //!
 //! [`Context::begin`] finds the kind once. A step that CUE and a Terraform folder do differently is
 //! a method of [`RootKind`]. A step that only a folder has is a method of [`Folder`].
 
 mod cue;
 pub(crate) mod folder;
+mod opening;
 
+pub(crate) use opening::{OpenedState, StateAccess, StateStatus};
 pub(crate) use pravo_spec::terraform::Variables;
 
-use crate::backend::local_file;
 use crate::context::{Context, ContextGuard, RootKind};
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions, InitReport};
@@ -16,62 +17,14 @@ use crate::invocation::Invocation;
 use crate::platform::git::Snapshot;
 use crate::project::Project;
 use crate::storage::Storage;
-use crate::tfstate::FileBehind;
 use folder::Folder;
 use pravo_model::Data;
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
-use pravo_seal::Sealed;
-use pravo_spec::{Declarations, Language, Settings};
-use pravo_store::State;
+use pravo_spec::Language;
 use pravo_terraform::Inputs;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
-
-/// The use that an operation makes of the state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StateAccess {
-    /// The operation shows the state, and only warns of a conflict with the state file.
-    Show,
-    /// The operation hands the state to Terraform, which would lose its own changes by a conflict.
-    Export,
-    /// The operation makes a plan that is not kept.
-    Plan,
-    /// The operation makes a plan whose apply will have to take over the state file.
-    Save,
-    /// The operation needs a state that lasts.
-    Write,
-}
-
-/// The opened state of a root.
-pub(crate) struct OpenedState {
-    pub(crate) state: State,
-    pub(crate) seal: Option<Arc<Sealed>>,
-    /// True if it is only in memory, so that nothing may be applied to it.
-    pub(crate) is_temporary: bool,
-    /// The local state file, if it is missing or older than the records.
-    pub(crate) file_behind: Option<FileBehind>,
-}
-
-impl OpenedState {
-    /// Returns a state that lasts.
-    pub(crate) fn stored(state: State, seal: Option<Arc<Sealed>>) -> Self {
-        Self {
-            state,
-            seal,
-            is_temporary: false,
-            file_behind: None,
-        }
-    }
-
-    /// Returns a copy in memory.
-    pub(crate) fn temporary(state: State) -> Self {
-        Self {
-            is_temporary: true,
-            ..Self::stored(state, None)
-        }
-    }
-}
 
 impl Project {
     /// Installs the providers and modules and writes their CUE packages, as `pravo init` does.
@@ -163,58 +116,6 @@ impl Context {
     /// Returns the root as a Terraform folder, or `None` if it is in CUE.
     pub(crate) fn folder(&self) -> Option<Folder<'_>> {
         self.is_folder().then(|| Folder::of(self))
-    }
-
-    /// Returns true if Terraform's file has changes that pravo's state has not taken in yet.
-    pub(crate) fn is_tfstate_ahead(&self) -> bool {
-        let quiet = self.for_quiet_run(&BTreeMap::new());
-        let open = |settings| quiet.open_root(&settings, StateAccess::Show, None);
-        self.is_folder()
-            && self
-                .settings()
-                .and_then(open)
-                .is_ok_and(|it| it.is_temporary)
-    }
-
-    /// Opens the state of the root. A root with a backend may take over Terraform's state first.
-    pub(crate) fn open_root(
-        &self,
-        settings: &Settings,
-        access: StateAccess,
-        declared: Option<&Declarations>,
-    ) -> Result<OpenedState, Error> {
-        let tfstate = settings
-            .backend
-            .as_ref()
-            .and_then(|it| it.place.tfstate.as_ref());
-        if let Some(place) = tfstate.filter(|it| it.is_local())
-            && matches!(access, StateAccess::Save | StateAccess::Write)
-        {
-            local_file::require_regular(&self.storage, place)?;
-        }
-
-        // A run opens its state right after the load, which has read the metadata already.
-        let early = self.folder().and_then(|it| it.take_early_state());
-        let early = early.filter(|it| declared.is_some() && it.location == settings.state);
-        let is_only_state = early.as_ref().is_some_and(|it| it.is_only_state);
-        let (state, seal) = match early {
-            Some(early) => self.storage.open_seal(&settings.state, early.state)?,
-            None => self.storage.open_with_seal(&settings.state)?,
-        };
-        let stored = OpenedState::stored(state, seal);
-        match self.folder().zip(settings.backend.as_ref()) {
-            Some((folder, backend)) => {
-                folder.take_over_if_due(stored, backend, settings, access, declared, is_only_state)
-            }
-            None if settings.publish_tfstate == Some(true) && access == StateAccess::Write => {
-                Err(Error::failed(format!(
-                    "$settings.publish_tfstate is only for a Terraform folder; remove it, and \
-                     write a state file with {}",
-                    self.command("state export-tfstate")
-                )))
-            }
-            None => cue::refuse_other_language(self, stored, access),
-        }
     }
 }
 

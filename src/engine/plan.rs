@@ -450,7 +450,6 @@ fn start_and_plan(
     });
     let (run, mut plan) =
         made.inspect_err(|error| successor::note_failure(context, options, error))?;
-    run.check_against_tfstate(&plan)?;
     if options.allowed_purpose().can_be_saved() {
         plan.equal_tfstate = run.equal_tfstate()?;
     }

@@ -31,7 +31,6 @@ use crate::error::Error;
 use crate::kind::folder::Folder;
 use crate::kind::folder::link::take_over::sync_of;
 use crate::kind::{OpenedState, StateAccess};
-use crate::tfstate::FileBehind;
 use crate::validate;
 use access::{SealStatus, state_access, writes_later};
 use crossbeam_channel::{Receiver, bounded, select};
@@ -104,8 +103,6 @@ pub(crate) struct Run {
     positions: BlockPositions,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
-    /// The local state file, if it was missing or old when the state was opened.
-    file_behind: Option<FileBehind>,
     /// True if the state is only in memory, because it has not been taken over yet.
     pub(crate) is_temporary: bool,
     /// The setting `rounds` of the root.
@@ -268,7 +265,6 @@ impl Run {
             spelling,
             positions,
             backend,
-            file_behind: opened.file_behind,
             is_temporary: opened.is_temporary,
             wants_rounds,
             carries_writes: conventions.carries_writes,
@@ -328,20 +324,9 @@ impl Run {
     /// Says what an apply would make of Terraform's state file, unless that is as usual.
     pub(crate) fn tell_of_tfstate(&self) -> Result<(), Error> {
         self.folder().map_or(Ok(()), |(folder, backend)| {
-            if let Some(behind) = self.file_behind.as_ref().filter(|it| it.is_set_back) {
-                return Err(Error::Failed(vec![folder.set_back(behind)]));
-            }
             let state = self.locker.state();
             folder.tell_before_question(backend, &self.location, state, self.is_temporary)
         })
-    }
-
-    /// Fails if a plan creates or destroys although Terraform's file was deleted or put back.
-    pub(crate) fn check_against_tfstate(&self, plan: &Plan) -> Result<(), Error> {
-        match self.context.folder().zip(self.file_behind.as_ref()) {
-            Some((folder, behind)) => folder.check_against_local_file(behind, plan),
-            None => Ok(()),
-        }
     }
 
     /// Returns the local state file that has exactly the records of this run, if there is one.
@@ -501,7 +486,7 @@ pub(crate) fn open_state(
     if let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref())
         && backend.is_copy
     {
-        if access != StateAccess::Plan {
+        if !matches!(access, StateAccess::Plan | StateAccess::Check) {
             return Err(copy_is_only_planned(context));
         }
         return folder.open_copy(backend, specification.declarations());

@@ -30,6 +30,14 @@ impl TransactionId {
         format!("{:08x}-{:04x}", milliseconds >> 16, milliseconds & 0xffff)
     }
 
+    /// Returns the time at which pravo has made it.
+    pub fn time(&self) -> Option<Time> {
+        let timestamp = uuid::Uuid::try_parse(&self.0).ok()?.get_timestamp()?;
+        let (seconds, nanoseconds) = timestamp.to_unix();
+        let since_epoch = std::time::Duration::new(seconds, nanoseconds);
+        Time::from_unix_ms(since_epoch.as_millis().try_into().ok()?)
+    }
+
     /// Returns a text that sorts just before this ID.
     #[doc(hidden)]
     pub fn bound_before(&self) -> String {

@@ -15,7 +15,7 @@ pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
 };
-pub use tfstate_sync::{Confirmation, Publishing, StoredVersion, TfstateSync};
+pub use tfstate_sync::{Confirmation, StoredVersion, TfstateSync};
 
 use crate::json::{Fields, Writer};
 use crate::{ClockAndRng, OutputNames, Time, holder};
@@ -112,12 +112,14 @@ impl Meta {
     }
 
     fn parse_rest(format: u64, sealed: bool, mut fields: Fields<'_>) -> Result<Self, String> {
+        let sync = fields.optional::<Value>("terraform")?;
+        let sync = sync.as_ref().map(tfstate_sync::migrate::parse).transpose();
         Ok(Self {
             format,
             lineage: fields.take("lineage")?,
             created: fields.take("created")?,
             sealed,
-            terraform: fields.optional("terraform")?,
+            terraform: sync.map_err(|_| "has a wrong value for terraform")?,
             reads: fields.optional("reads")?.unwrap_or_default(),
             rest: fields.rest(),
         })

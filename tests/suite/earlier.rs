@@ -544,3 +544,34 @@ fn the_notes_of_earlier_branches_are_followed_with_git() {
     earlier.world.shell("git checkout -q database");
     earlier.ok("plan -detailed-exitcode -base main");
 }
+
+#[test]
+fn an_earlier_local_state_needs_its_last_file() {
+    for script in [
+        "rm terraform.tfstate",
+        "cp terraform.tfstate.backup terraform.tfstate",
+    ] {
+        let earlier = Earlier::unpack("2daa72a-branches");
+        earlier.ok("plan");
+
+        earlier.world.shell(script);
+        has(&text(&earlier.run("plan").stderr), "-prefer=pravo");
+    }
+}
+
+#[test]
+fn an_earlier_sealed_folder_gets_its_notice_with_the_next_apply() {
+    for script in ["", "rm terraform.tfstate"] {
+        let earlier = Earlier::unpack("2daa72a-sealed-folder");
+        earlier.world.shell(script);
+        earlier.assert_opens_whole();
+
+        has(
+            &earlier.ok("apply secret.plan"),
+            "1 added, 0 changed, 1 destroyed",
+        );
+        let file = earlier.world.read("terraform.tfstate");
+        assert!(file.contains("sealed_by_pravo") && !file.contains("before the seal"));
+        earlier.ok("plan -detailed-exitcode -var release=2");
+    }
+}

@@ -1,20 +1,28 @@
 //! Reads, locks and writes a state file on a disk.
 //!
 //! The file is written in place, because a Terraform that waits for the lock keeps it open. A
-//! complete copy lies beside it during the write, and pravo's readers wait on a lock of the
-//! directory.
+//! complete copy lies beside it during the write. The writer holds the lock of that copy, on which
+//! pravo's readers and its other writers wait.
 
 use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::Storage;
 use pravo_model::Diagnostic;
+use pravo_model::terraform::LockInfo;
 use pravo_spec::terraform::Tfstate;
 use serde::de::IgnoredAny;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read, Write};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::io::{self, ErrorKind, Read};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use tempfile::NamedTempFile;
+
+/// Says who else may lock a file. Terraform never may.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LockMode {
+    /// The other jobs of pravo.
+    Shared,
+    Exclusive,
+}
 
 /// A state file on which this process holds the lock of the operating system.
 pub(crate) struct LockedFile {
@@ -26,21 +34,24 @@ pub(crate) struct LockedFile {
 
 impl LockedFile {
     /// Locks the file, or returns `None` if somebody else has.
-    pub(crate) fn take(storage: &Storage, place: &Tfstate) -> Result<Option<Self>, Error> {
+    pub(crate) fn take(
+        storage: &Storage,
+        place: &Tfstate,
+        mode: LockMode,
+    ) -> Result<Option<Self>, Error> {
         require_regular(storage, place)?;
         let path = real_path(storage, place);
         let is_new = !path.exists();
 
-        match open(&path).and_then(|file| lock(&file).map(|()| file)) {
+        match open(&path).and_then(|file| lock(&file, mode).map(|()| file)) {
             Ok(file) => Ok(Some(Self { path, file, is_new })),
             Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
             Err(error) => Err(failure(&format!("lock {place} for writing"), &error)),
         }
     }
-}
 
-impl Drop for LockedFile {
-    fn drop(&mut self) {
+    /// Releases a lock that nobody shares, and removes a file that was never written.
+    pub(crate) fn release(self) {
         let sizes = [self.file.metadata(), self.path.metadata()];
         if self.is_new
             && sizes
@@ -48,6 +59,32 @@ impl Drop for LockedFile {
                 .all(|it| it.as_ref().is_ok_and(|it| it.len() == 0))
         {
             fs::remove_file(&self.path).ok();
+        }
+    }
+}
+
+/// Writes the file at `path` that describes a lock, unless it exists. Returns the holder that it
+/// names.
+pub(crate) fn describe_lock(
+    storage: &Storage,
+    path: &str,
+    own: &LockInfo,
+) -> Result<LockInfo, Error> {
+    let target = storage.provider_dir.join(path);
+    let create = || {
+        let file = tempfile::NamedTempFile::new_in(directory_of(&target))?;
+        file.as_file().write_all_at(own.to_text().as_bytes(), 0)?;
+        io::Result::Ok(file.persist_noclobber(&target)?)
+    };
+
+    loop {
+        if let Some(description) = storage.read_optional(path)? {
+            return Ok(LockInfo::parse(&description));
+        }
+        match create() {
+            Ok(_) => return Ok(own.clone()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists && target.exists() => {}
+            Err(error) => return Err(failure(&format!("write {path}"), &error)),
         }
     }
 }
@@ -121,9 +158,19 @@ pub(crate) fn back_up(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
 
 /// Deletes the file and its backup.
 pub(crate) fn remove(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
-    let path = real_path(storage, place);
-    fs::remove_file(path.with_added_extension("backup")).ok();
-    fs::remove_file(path).map_err(|error| failure(&format!("delete {place}"), &error))
+    remove_backup(storage, place)?;
+    fs::remove_file(real_path(storage, place))
+        .map_err(|error| failure(&format!("delete {place}"), &error))
+}
+
+/// Deletes the backup, if there is one.
+pub(crate) fn remove_backup(storage: &Storage, place: &Tfstate) -> Result<(), Error> {
+    match fs::remove_file(real_path(storage, place).with_added_extension("backup")) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            Err(failure(&format!("delete the backup of {place}"), &error))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Writes a text if the file has the `old` bytes, and returns false otherwise. The caller holds the
@@ -151,30 +198,41 @@ fn failure(deed: &str, error: &io::Error) -> Error {
 
 fn replace_at(path: &Path, old: &[u8], new: &[u8]) -> io::Result<bool> {
     let mut file = open(path)?;
-    let directory = File::open(directory_of(path))?;
+    let copy_path = copy_of(path);
+    let copy = lock_copy(&copy_path)?;
 
     let mut present = Vec::new();
     file.read_to_end(&mut present)?;
     if present != old {
+        // A copy with bytes is that of a killed write, and may be needed to repair the file.
+        if copy.metadata()?.len() == 0 {
+            fs::remove_file(copy_path)?;
+        }
         return Ok(false);
     }
 
-    let copy_path = copy_of(path);
-    let mut copy = NamedTempFile::with_prefix_in(
-        copy_path.file_name().unwrap_or_default(),
-        directory_of(path),
-    )?;
-    copy.write_all(new)?;
-    copy.as_file().sync_all()?;
-    copy.as_file().try_lock()?;
-    let _locked = copy.persist(&copy_path)?;
-    directory.sync_all()?;
+    if let Err(error) = overwrite(&copy, new) {
+        fs::remove_file(copy_path)?;
+        return Err(error);
+    }
+    File::open(directory_of(path))?.sync_all()?;
 
     let written = overwrite(&file, new);
     if written.is_ok() || overwrite(&file, old).is_ok() {
         fs::remove_file(copy_path)?;
     }
     written.map(|()| true)
+}
+
+/// Waits until no other job writes the file. Each removes the copy before it gives up that lock.
+fn lock_copy(path: &Path) -> io::Result<File> {
+    loop {
+        let copy = open(path)?;
+        copy.lock()?;
+        if copy.metadata()?.nlink() > 0 {
+            return Ok(copy);
+        }
+    }
 }
 
 fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
@@ -198,12 +256,16 @@ fn open(path: &Path) -> io::Result<File> {
 /// Takes a lock that conflicts with Terraform's. A plain lock of `fcntl` would end whenever this
 /// process has read the file.
 #[cfg(target_os = "linux")]
-fn lock(file: &File) -> io::Result<()> {
+fn lock(file: &File, mode: LockMode) -> io::Result<()> {
     use nix::fcntl::{FcntlArg, fcntl};
-    use nix::libc::{F_WRLCK, flock};
+    use nix::libc::{F_RDLCK, F_WRLCK, flock};
 
+    let kind = match mode {
+        LockMode::Shared => F_RDLCK,
+        LockMode::Exclusive => F_WRLCK,
+    };
     let whole_file = flock {
-        l_type: F_WRLCK.try_into().map_err(io::Error::other)?,
+        l_type: kind.try_into().map_err(io::Error::other)?,
         l_whence: 0,
         l_start: 0,
         l_len: 0,
@@ -215,8 +277,11 @@ fn lock(file: &File) -> io::Result<()> {
 
 /// On macOS and the BSDs, a lock of `flock` conflicts with Terraform's lock of `fcntl`.
 #[cfg(not(target_os = "linux"))]
-fn lock(file: &File) -> io::Result<()> {
-    Ok(file.try_lock()?)
+fn lock(file: &File, mode: LockMode) -> io::Result<()> {
+    Ok(match mode {
+        LockMode::Shared => file.try_lock_shared(),
+        LockMode::Exclusive => file.try_lock(),
+    }?)
 }
 
 fn real_path(storage: &Storage, place: &Tfstate) -> PathBuf {

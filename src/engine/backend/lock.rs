@@ -2,10 +2,9 @@
 //!
 //! Read next: `lock_share.rs` says when a job does so.
 
-use super::local_file::LockedFile;
+use super::local_file::{self, LockMode, LockedFile};
 use super::server;
 use crate::error::Error;
-use crate::invocation::write;
 use crate::storage::Storage;
 use pravo_actors::codes;
 use pravo_bucket::LockPlace;
@@ -147,20 +146,12 @@ impl BackendLock {
             _ if !is_used => self.holder(storage)?.unwrap_or_else(|| own.clone()),
             Form::Disk(path, file) => {
                 if file.is_none() {
-                    *file = LockedFile::take(storage, &self.place)?;
+                    *file = LockedFile::take(storage, &self.place, LockMode::Shared)?;
                 }
-                match (file, storage.read_optional(path)?) {
-                    (Some(_), None) => {
-                        write(
-                            &storage.provider_dir.join(path),
-                            own.to_text().as_bytes(),
-                            0o600,
-                        )?;
-                        own.clone()
-                    }
-                    (Some(_), Some(description)) => LockInfo::parse(&description),
-                    (None, _) => return Err(self.refusal(&LockInfo::default())),
+                if file.is_none() {
+                    return Err(self.refusal(&LockInfo::default()));
                 }
+                local_file::describe_lock(storage, path, own)?
             }
             Form::Bucket(bucket, place) => {
                 let bucket = storage.file_bucket(bucket)?;
@@ -200,7 +191,9 @@ impl BackendLock {
             Form::Server(host) => server::ask(storage, &self.place, host, |it| it.unlock(own)),
             Form::Disk(path, file) => {
                 let removed = std::fs::remove_file(storage.provider_dir.join(&path));
-                *file = None;
+                if let Some(file) = file.take() {
+                    file.release();
+                }
                 removed.map_err(|error| Error::failed(format!("cannot remove {path}: {error}")))
             }
         }

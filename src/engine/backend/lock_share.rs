@@ -44,7 +44,7 @@ pub(crate) struct TfstateLockShare {
 
 /// Returns true if jobs can't share the lock of a file.
 pub(crate) fn takes_turns(place: &Tfstate) -> bool {
-    place.bucket.is_none()
+    place.server.is_some()
 }
 
 impl TfstateLockShare {
@@ -87,8 +87,7 @@ impl TfstateLockShare {
 
     /// Makes sure that the job has the lock. Others may have assumed that a slow job had stopped.
     pub(crate) fn renew(&mut self, storage: &Storage) -> Result<(), Error> {
-        // The locks in a bucket are usually as they were, which a read beside that of the list
-        // shows.
+        // Shared locks are usually as they were, which a read beside that of the list shows.
         let may_have_locks = !self.own.id.is_empty() && !takes_turns(&self.place);
         let (locks, own) = (std::mem::take(&mut self.locks), self.own.clone());
         let are_held = || may_have_locks && locks.iter().all(|it| it.is_held_by(storage, &own));
@@ -173,9 +172,15 @@ impl TfstateLockShare {
     /// Ends the share, once the file has the work of this job and of the `published` ones. The last
     /// job releases the lock.
     pub(crate) fn end(mut self, storage: &Storage, published: &StoppedJobs) -> Result<(), Error> {
-        let Err(cause) = self.leave(storage, published) else {
-            storage.emit(&Event::TfstateLockLeft);
-            return Ok(());
+        let cause = match self.leave(storage, published) {
+            Ok(is_last) => {
+                if !is_last {
+                    self.tell_that_lock_stays(storage);
+                }
+                storage.emit(&Event::TfstateLockLeft);
+                return Ok(());
+            }
+            Err(cause) => cause,
         };
 
         let error = Diagnostic::error(format!(
@@ -186,6 +191,22 @@ impl TfstateLockShare {
         Err(Error::Failed(vec![
             error.with_causes(cause.diagnostics()).with_help(help),
         ]))
+    }
+
+    /// A job on another machine may have ended without a trace, as when its keys expire. On a disk
+    /// its lock has ended with it.
+    fn tell_that_lock_stays(&self, storage: &Storage) {
+        if self.place.is_local() || !self.locks.iter().any(BackendLock::is_used) {
+            return;
+        }
+
+        let id = &self.own.id;
+        let message = format!(
+            "Terraform's lock {id} stays, because another job has not ended. If none is running, \
+             release it with {}.",
+            storage.command(&format!("force-unlock {id}"))
+        );
+        storage.emit(&Event::Waiting { message });
     }
 
     /// Leaves the lock to the next apply. Returns a sentence that says so.
@@ -212,15 +233,17 @@ impl TfstateLockShare {
         )
     }
 
-    fn leave(&mut self, storage: &Storage, published: &StoppedJobs) -> Result<(), Error> {
+    /// Returns true if this was the last job, which has released the lock.
+    fn leave(&mut self, storage: &Storage, published: &StoppedJobs) -> Result<bool, Error> {
         if !storage.wait(self.locker.leave_list(&mut self.entry, published))? {
-            return Ok(());
+            return Ok(false);
         }
 
         for lock in self.locks.iter_mut().rev() {
             lock.release(storage, &self.own)?;
         }
-        storage.wait(self.locker.delete_list(&mut self.entry))
+        storage.wait(self.locker.delete_list(&mut self.entry))?;
+        Ok(true)
     }
 
     fn way_out(&self) -> String {

@@ -5,7 +5,7 @@ mod init;
 
 use super::folder::link::take_over::sync_of;
 use super::folder::{installation::FolderInstallation, remote_state};
-use super::{OpenedState, RootKind, StateAccess, Variables};
+use super::{RootKind, StateAccess, Variables};
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
@@ -152,27 +152,37 @@ impl Context {
     }
 }
 
-/// Keeps a stray `.cue` file from planning to delete all that a folder manages.
-pub(super) fn refuse_other_language(
+/// Fails if a state is not for a root in CUE. That keeps a stray `.cue` file from planning to
+/// delete all that a folder manages.
+pub(super) fn check_state(
     context: &Context,
-    opened: OpenedState,
+    settings: &Settings,
+    state: &State,
     access: StateAccess,
-) -> Result<OpenedState, Error> {
+) -> Result<(), Error> {
+    if settings.publish_tfstate == Some(true) && access == StateAccess::Write {
+        return Err(Error::failed(format!(
+            "$settings.publish_tfstate is only for a Terraform folder; remove it, and write a \
+             state file with {}",
+            context.command("state export-tfstate")
+        )));
+    }
+
     if matches!(access, StateAccess::Show | StateAccess::Export) {
-        if opened.state.meta().is_none()
+        if state.meta().is_none()
             && let Some(warning) = context.hidden_folder(Severity::Warning)
         {
             context.report(warning);
         }
-        return Ok(opened);
+        return Ok(());
     }
-    if sync_of(&opened.state).is_none() {
-        return Ok(opened);
+    if sync_of(state).is_none() {
+        return Ok(());
     }
 
     let error = Diagnostic::error(format!(
         "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
-        opened.state.location()
+        state.location()
     ));
     let help = format!(
         "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \

@@ -3,7 +3,7 @@
 //! `pending.rs` asks these functions, and nothing else turns a purpose into a right.
 
 use crate::kind::StateAccess;
-use pravo_actors::{Options, RunPurpose, WritePolicy};
+use pravo_actors::{Options, RunGoal, RunPurpose, WritePolicy};
 use pravo_spec::Conventions;
 
 /// Says if the caller can write to a state as it is meant to be written.
@@ -32,6 +32,7 @@ pub(super) fn state_access(
     wants_seal: bool,
 ) -> StateAccess {
     match options.purpose {
+        _ if options.goal == RunGoal::Drift => StateAccess::Check,
         RunPurpose::Show | RunPurpose::Inspect => StateAccess::Plan,
         // Until somebody says yes, the plan is only shown. A state that is to be sealed is checked
         // before the question.

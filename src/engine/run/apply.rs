@@ -5,9 +5,8 @@
 
 use super::Run;
 use crate::error::Error;
-use crate::kind::folder::link::{Changes, Extent};
+use crate::kind::folder::link::{Changes, Extent, Publishing};
 use pravo_actors::{Applied, ApplyOptions, LastCheck, RunError};
-use pravo_model::meta::Publishing;
 use pravo_model::{Address, Mode};
 use pravo_plan::{Change, Plan};
 use std::collections::BTreeMap;
@@ -16,7 +15,6 @@ impl Run {
     /// Makes the last checks of a plan that need no lock, and gets the state ready for it.
     pub(crate) fn begin_apply(&self, plan: &Plan) -> Result<Changes, Error> {
         self.check_commands(plan)?;
-        self.check_against_tfstate(plan)?;
         if let Some(error) = &self.unrecovered {
             return Err(error.clone().into());
         }
@@ -110,11 +108,9 @@ impl Run {
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
 
         // Terraform's file also has the sensitive marks and the edges of unchanged objects.
-        let is_set_back = self.file_behind.as_ref().is_some_and(|it| it.is_set_back);
-        let publishes = !is_set_back
-            && self.folder().is_some_and(|(folder, backend)| {
-                folder.publishing(backend, self.locker.state()) != Publishing::Off
-            });
+        let publishes = self.folder().is_some_and(|(folder, backend)| {
+            folder.publishing(backend, self.locker.state()) == Publishing::Records
+        });
         let changes_file = publishes
             && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
                 || plan.outputs.to_write().next().is_some());

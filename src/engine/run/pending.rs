@@ -80,6 +80,14 @@ impl<'a> PendingRun<'a> {
         let (mut loaded, policies) = context
             .wait(async { tokio::try_join!(LoadedState::read(&reader, state_parts), policies) })?;
 
+        if let Some((folder, backend)) = context
+            .folder()
+            .zip(specification.settings().backend.as_ref())
+        {
+            let records = loaded.records.values().map(|it| &it.value);
+            folder.refuse_lost_records(backend, &opened.state, records)?;
+        }
+
         let mut write_policy = access::write_policy(&options, seal_status(context, &opened));
         let mut has_unfinished_moves = moves::unfinished(&loaded.records).next().is_some();
 

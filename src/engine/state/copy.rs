@@ -5,11 +5,11 @@ use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::folder::link::Extent;
 use crate::kind::folder::link::take_over::sync_of;
+use crate::kind::{StateAccess, StateStatus};
 use crate::storage::Storage;
 use pravo_model::{LeaseStatus, StateLocation};
 use pravo_store::{CopyReport, Locker, ObjectStore, Overwrite, Problem, State};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 /// The names in the directory of a state.
 const NAMES: [&str; 9] = [
@@ -56,13 +56,7 @@ impl StateEditor {
         }
 
         let copied = context.wait(source.copy_to(objects.as_ref(), overwrite(force)))?;
-        if context.is_tfstate_ahead() {
-            context.warn(&format!(
-                "the copy lacks what OpenTofu or Terraform has applied since pravo's last apply; \
-                 save that too, with {}",
-                context.command("state pull > FILE")
-            ));
-        }
+        warn_if_incomplete(context, &source);
         report(context, &source, &target, copied)
     }
 
@@ -92,13 +86,6 @@ impl StateEditor {
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
             context.admit(StateEdit::Push)?;
-            if !force && context.is_tfstate_ahead() {
-                return Err(Error::failed(format!(
-                    "OpenTofu or Terraform has applied since pravo's last apply, and {dir} may lack \
-                     that; -force overwrites it"
-                )));
-            }
-
             let state = context.storage.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(
@@ -107,6 +94,21 @@ impl StateEditor {
                 return Err(state.unfit(problem).into());
             }
 
+            match status_of(context, &state) {
+                Ok(StateStatus::Absent | StateStatus::Current) => {}
+                Ok(StateStatus::FileBehind(behind)) => {
+                    return Err(Error::Failed(vec![behind.error]));
+                }
+                _ if force => {}
+                Ok(StateStatus::OnlyTfstate(_) | StateStatus::FileAhead(_)) => {
+                    return Err(Error::failed(format!(
+                        "OpenTofu or Terraform has applied since pravo's last apply, and {dir} may \
+                         lack that; -force overwrites it"
+                    )));
+                }
+                Ok(StateStatus::Conflict(errors)) => return Err(Error::Failed(errors)),
+                Err(error) => return Err(error),
+            }
             push_into(context, &source, state, overwrite)?
         } else {
             if !source.is_sealed() {
@@ -121,10 +123,38 @@ impl StateEditor {
                     context.command("protect rekey")
                 ));
             }
-            context.catch_up(Duration::ZERO)?;
+            context.folder().map_or(Ok(()), |it| it.publish_copy())?;
             copied
         };
         report(context, &source, &target, copied)
+    }
+}
+
+/// Compares a state with Terraform's file. That needs no key to its seal, unless the two differ.
+fn status_of(context: &Context, state: &State) -> Result<StateStatus, Error> {
+    let settings = context.settings()?;
+    match context.folder().zip(settings.backend.as_ref()) {
+        Some((folder, backend)) => folder.compare_with_file(backend, state, StateAccess::Show),
+        None => Ok(StateStatus::Current),
+    }
+}
+
+/// Warns if a copy of a state may lack what Terraform has applied.
+fn warn_if_incomplete(context: &Context, state: &State) {
+    match status_of(context, state) {
+        Ok(StateStatus::Absent | StateStatus::Current | StateStatus::FileBehind(_)) => {}
+        Ok(StateStatus::OnlyTfstate(_) | StateStatus::FileAhead(_)) => context.warn(&format!(
+            "the copy lacks what OpenTofu or Terraform has applied since pravo's last apply; save \
+             that too, with {}",
+            context.command("state pull > FILE")
+        )),
+        Ok(StateStatus::Conflict(errors)) => {
+            context.warn_of_errors("the copy lacks the changes of Terraform's file", &errors);
+        }
+        Err(error) => context.warn_of_errors(
+            "the copy may lack the changes of Terraform's file",
+            error.diagnostics(),
+        ),
     }
 }
 

@@ -3,12 +3,12 @@
 use super::StateFile;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
-use crate::kind::StateAccess;
 use crate::kind::folder::backup::Backup;
 use crate::kind::folder::link::{Changes, Extent};
+use crate::kind::{StateAccess, StateStatus};
 use crate::storage::Storage;
 use pravo_model::Record;
-use pravo_store::{Locker, State, Versioned, moves};
+use pravo_store::{Locker, Records, State, Versioned, moves};
 use std::cell::OnceCell;
 use std::time::Duration;
 
@@ -89,23 +89,36 @@ impl Context {
         }
 
         let settings = self.settings()?;
+        let replaces_all = command == StateEdit::Push;
         if settings.backend.is_some() {
-            let opened = self.open_root(&settings, StateAccess::Plan, None)?;
-            if opened.is_temporary {
-                return Ok(edited(opened.state, Home::Trial));
+            let found = self.find_state(&settings, StateAccess::Plan, false)?;
+            if !(replaces_all && matches!(found.status, StateStatus::FileBehind(_))) {
+                let opened = self.open_found(found, &settings, StateAccess::Plan, None)?;
+                if opened.is_temporary {
+                    return Ok(edited(opened.state, Home::Trial));
+                }
             }
         }
 
+        // An edit may be meant to fix a state that can't be read as a whole.
         let state = self.storage.open(&settings.state)?;
-        self.finish_moves(&state)?;
+        if let Ok(records) = self.wait(state.records()) {
+            let linked = self.folder().zip(settings.backend.as_ref());
+            if let Some((folder, backend)) = linked.filter(|_| !replaces_all) {
+                folder.refuse_lost_records(
+                    backend,
+                    &state,
+                    records.values().map(|it| &it.value),
+                )?;
+            }
+            self.finish_moves(&state, &records)?;
+        }
         Ok(edited(state, Home::Stored))
     }
 
     /// Finishes the moves of a command that was killed.
-    fn finish_moves(&self, state: &State) -> Result<(), Error> {
-        // An edit may be meant to fix a state that can't be read as a whole.
-        let records = self.wait(state.records()).unwrap_or_default();
-        let Some((record, _)) = moves::unfinished(&records).next() else {
+    fn finish_moves(&self, state: &State, records: &Records) -> Result<(), Error> {
+        let Some((record, _)) = moves::unfinished(records).next() else {
             return Ok(());
         };
 
@@ -114,7 +127,7 @@ impl Context {
             record.addr
         ));
         self.edit_stored(state.clone(), Extent::Records, |edited| {
-            self.wait(edited.locker()?.finish_moves(&records))
+            self.wait(edited.locker()?.finish_moves(records))
         })
     }
 }

@@ -1,7 +1,7 @@
 //! Edits the state file that `-state` or `-state-out` names: it is read into memory, and written
 //! back as its next version.
 
-use crate::backend::local_file::LockedFile;
+use crate::backend::local_file::{LockMode, LockedFile};
 use crate::backend::lock::refuse_if_locked;
 use crate::context::Context;
 use crate::error::Error;
@@ -92,13 +92,18 @@ impl StateFile {
         )?;
 
         let place = &self.place;
-        let _lock = LockedFile::take(&context.storage, place)?
+        let lock = LockedFile::take(&context.storage, place, LockMode::Exclusive)?
             .ok_or_else(|| Error::locked(format!("Terraform is working on {place}")))?;
-        let stored = StoredFile::read(context, place)?;
-        let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
-        if digest.unwrap_or_default() == self.tfstate_extras.version.sha256
-            && stored.replace_on_disk(context, place, &json::pretty(&export.file))?
-        {
+        let is_written = StoredFile::read(context, place).and_then(|stored| {
+            let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
+            Ok(
+                digest.unwrap_or_default() == self.tfstate_extras.version.sha256
+                    && stored.replace_on_disk(context, place, &json::pretty(&export.file))?,
+            )
+        });
+        lock.release();
+
+        if is_written? {
             return Ok(());
         }
         Err(Error::stale(format!(

@@ -12,8 +12,10 @@
 //! | published | `confirm` or `keep_import`, if no apply was running | is imported if it follows |
 //!
 //! A version is published by `begin_version`, `announce` and `confirm`. Until the last of these
-//! the stage stays as it was, and both the old and the new file are known.
+//! the stage stays as it was, and both the old and the new file are known. The notice of a sealed
+//! state is published in the same way, ends with `confirm_notice`, and leaves the records ahead.
 
+pub(super) mod migrate;
 #[cfg(test)]
 mod tests;
 mod transitions;
@@ -50,12 +52,11 @@ pub struct TfstateSync {
     exported: Option<(String, u64)>,
     /// The number of exports since the import.
     exports: u64,
-    /// True if each apply holds Terraform's lock and writes the file, by the setting or by the
-    /// default of a bucket.
+    /// True if each apply holds Terraform's lock and writes the file.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     publishes: bool,
     /// True if the state has begun to publish unasked, and no apply has had `publish_tfstate`
-    /// since. Without `publishes`, that holds only for a local file.
+    /// since.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     publishes_by_default: bool,
     /// The versions of the state file that pravo has written since the import.
@@ -67,15 +68,12 @@ pub struct TfstateSync {
     /// The transactions after this ID are newer than the last version of the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     newer_after: Option<TransactionId>,
-    /// True if a missing file is expected, as after a migration.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    may_lack_file: bool,
-    /// True if pravo had written a version before the last import.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    has_written_before: bool,
-    /// The path of a local file in its git repository, when pravo has last published it.
+    /// The number of resources that the state had at that moment.
     #[serde(skip_serializing_if = "Option::is_none")]
-    path_in_repository: Option<String>,
+    resources: Option<usize>,
+    /// True if the place has yet to get a file, as after a migration.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    awaits_file: bool,
     /// The last known file that was seen in a bucket. It only spares a download.
     #[serde(skip_serializing_if = "Option::is_none")]
     stored: Option<StoredVersion>,
@@ -109,18 +107,9 @@ struct PublishedVersions {
     /// True if the imported version is known to be overwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_replaced_import: bool,
-}
-
-/// Says if a state keeps Terraform's file current, and when it holds Terraform's lock for that.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Publishing {
-    /// The file stays as it is.
-    Off,
-    /// An apply holds the lock from its first change until the file is written.
-    UnderLock,
-    /// An apply holds the lock only for the write. That is the default for a local file, whose lock
-    /// can't be shared.
-    OnDisk,
+    /// True if the newest confirmed version is the notice of a sealed state.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_notice: bool,
 }
 
 /// The place of the state, and how it publishes.
@@ -145,34 +134,14 @@ impl TfstateSync {
         self.dialect
     }
 
-    /// Returns how a folder without `publish_tfstate` publishes. `default` is what a new state in
-    /// its place would do.
-    pub fn publishing(&self, default: Publishing) -> Publishing {
-        match default {
-            _ if !self.is_claimed() => default,
-            Publishing::OnDisk if self.publishes_by_default => default,
-            _ if self.publishes => Publishing::UnderLock,
-            _ => Publishing::Off,
-        }
+    /// Returns true if the state publishes in a folder without `publish_tfstate`.
+    pub fn publishes(&self) -> bool {
+        self.publishes
     }
 
     /// Returns true if nobody has asked for the file that the state publishes.
     pub fn publishes_by_default(&self) -> bool {
         self.publishes_by_default
-    }
-
-    /// Returns true if the state is to publish unasked, and has yet to find out if it may.
-    pub fn is_on_trial(&self) -> bool {
-        self.publishes_by_default && !self.has_ever_written()
-    }
-
-    fn has_ever_written(&self) -> bool {
-        self.has_written_before || self.has_written()
-    }
-
-    /// Returns the path at which pravo has last published a local file, in its git repository.
-    pub fn path_in_repository(&self) -> Option<&str> {
-        self.path_in_repository.as_deref()
     }
 }
 
@@ -235,6 +204,11 @@ impl TfstateSync {
         self.published.as_ref().is_some_and(|it| it.serial > 0)
     }
 
+    /// Returns true if the file was last replaced by the notice of a sealed state.
+    pub fn has_notice(&self) -> bool {
+        self.published.as_ref().is_some_and(|it| it.is_notice)
+    }
+
     /// Returns true if two sync records know the same versions of the file.
     pub fn has_seen_same_files(&self, other: &Self) -> bool {
         let [own, theirs] = [self, other].map(|sync| sync.published.as_ref().map(|it| &it.digests));
@@ -248,7 +222,7 @@ impl TfstateSync {
 
     /// Returns true if pravo has seen a file at the present place.
     pub fn expects_file(&self) -> bool {
-        self.has_seen_file() && !self.may_lack_file
+        self.has_seen_file() && !self.awaits_file
     }
 
     /// Returns the serial number of the last version that pravo has imported or written.
@@ -312,5 +286,11 @@ impl TfstateSync {
     /// Returns the ID after which transactions are newer than the last version of the file.
     pub fn newer_after(&self) -> Option<&TransactionId> {
         self.newer_after.as_ref()
+    }
+
+    /// Returns the number of resources that the state had before those transactions, if it is
+    /// known.
+    pub fn resources(&self) -> Option<usize> {
+        self.resources
     }
 }

@@ -8,7 +8,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{
-    Action, Address, OutputEdits, Outputs, Record, Step, Transaction, TransactionId,
+    Action, Address, Mode, OutputEdits, Outputs, Record, Step, Transaction, TransactionId,
     TransactionKind,
 };
 use std::collections::BTreeMap;
@@ -185,9 +185,11 @@ impl Edit {
             })
             .await?;
 
+        let resources = file.records.values().filter(|it| it.mode == Mode::Managed);
+        let resources = resources.count();
         state
             .change_sync(|sync| {
-                sync.finish_import(file.version, &self.txn, file.is_from_elsewhere);
+                sync.finish_import(file.version, &self.txn, resources, file.is_from_elsewhere);
                 true
             })
             .await?;

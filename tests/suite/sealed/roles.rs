@@ -1,6 +1,6 @@
 //! Every command that writes to a state, tried with each role under a policy that refuses all.
 
-use crate::support::commands::{APPLY, shell};
+use crate::support::commands::{APPLY, all_commands, shell};
 use crate::support::estate::Estate;
 use crate::support::sealing::seal;
 use crate::support::stored_plans::store;
@@ -101,47 +101,14 @@ fn guarded() -> (Estate, String) {
     estate.world.write("new.tf", new);
     shell(
         &estate,
-        "rm lost; mkdir kept; cp -a pravo.state people kept",
+        "rm lost; mkdir kept; cp -a pravo.state people terraform.tfstate kept",
     );
     (estate, plan)
 }
 
-/// The overview has a line for each daily command, and lists the others behind their topics.
-fn commands_in_overview(estate: &Estate) -> BTreeSet<String> {
-    let help = estate.ends(0, "-help");
-    let (_, listed) = help.split_once("Daily work:\n").unwrap();
-
-    let names =
-        listed.lines().flat_map(
-            |line| match (line.strip_prefix("  "), line.split_once(':')) {
-                (Some(daily), _) => Vec::from_iter(daily.split(' ').next()),
-                (None, Some((_, names))) => names.split(',').map(str::trim).collect(),
-                (None, None) => Vec::new(),
-            },
-        );
-    names
-        .filter(|it| *it != "help")
-        .map(str::to_owned)
-        .collect()
-}
-
-fn commands_below(estate: &Estate, parent: &str) -> Vec<String> {
-    let help = estate.ends(0, &format!("{parent} -help"));
-    let (_, listed) = help.split_once("Commands:\n").unwrap_or_default();
-    let lines = listed.lines().take_while(|it| !it.is_empty());
-    let names = lines.filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
-    let names = names.filter(|it| !matches!(*it, "" | "help"));
-    names.map(|it| format!("{parent} {it}")).collect()
-}
-
 #[test]
 fn each_command_is_listed_as_writing_or_not() {
-    let estate = fresh("");
-    let mut all = commands_in_overview(&estate);
-    for parent in all.clone().iter().filter(|it| *it != "cue") {
-        all.extend(commands_below(&estate, parent));
-    }
-
+    let all = all_commands(&fresh(""));
     let writing = WRITING.iter().map(|(name, ..)| *name);
     let listed = BTreeSet::from_iter(writing.chain(OTHERS.split(", ")).map(str::to_owned));
     let differing = Vec::from_iter(all.symmetric_difference(&listed));
@@ -195,7 +162,6 @@ fn no_command_gets_around_a_role_or_a_policy() {
 #[test]
 fn no_command_publishes_a_sealed_state() {
     let (estate, plan) = guarded();
-    shell(&estate, "rm terraform.tfstate");
     let settings = format!("{POLICY}\n{}", crate::support::folder::SETTING);
     estate.world.write("_pravo.cue", settings);
     has(
@@ -209,10 +175,10 @@ fn no_command_publishes_a_sealed_state() {
             .by("ada")
             .run(&Vec::from_iter(line.split_whitespace()));
 
-        assert!(
-            !estate.world.dir.join("terraform.tfstate").exists(),
-            "{line}"
-        );
+        // Only an admin who takes the seal off gets the records back.
+        let file = std::fs::read_to_string(estate.world.dir.join("terraform.tfstate"));
+        let has_records = file.is_ok_and(|it| it.contains("\"resources\""));
+        assert!(!has_records || name == "protect off", "{line}");
         shell(
             &estate,
             "rm -rf pravo.state people out.json; cp -a kept/* .",

@@ -2,6 +2,7 @@
 
 use super::estate::Estate;
 use super::world::text;
+use std::collections::BTreeSet;
 use std::process::Child;
 
 pub(crate) const APPLY: &str = "apply -auto-approve";
@@ -50,4 +51,41 @@ pub(crate) fn recover(estate: &Estate) -> usize {
         std::fs::remove_file(estate.world.dir.join(name)).unwrap();
     }
     names.len()
+}
+
+/// Returns the names of all commands, such as `state` and `state rm`, from the help texts.
+pub(crate) fn all_commands(estate: &Estate) -> BTreeSet<String> {
+    let mut all = commands_in_overview(estate);
+    for parent in all.clone().iter().filter(|it| *it != "cue") {
+        all.extend(commands_below(estate, parent));
+    }
+    all
+}
+
+/// The overview has a line for each daily command, and lists the others behind their topics.
+fn commands_in_overview(estate: &Estate) -> BTreeSet<String> {
+    let help = estate.ends(0, "-help");
+    let (_, listed) = help.split_once("Daily work:\n").unwrap();
+
+    let names =
+        listed.lines().flat_map(
+            |line| match (line.strip_prefix("  "), line.split_once(':')) {
+                (Some(daily), _) => Vec::from_iter(daily.split(' ').next()),
+                (None, Some((_, names))) => names.split(',').map(str::trim).collect(),
+                (None, None) => Vec::new(),
+            },
+        );
+    names
+        .filter(|it| *it != "help")
+        .map(str::to_owned)
+        .collect()
+}
+
+fn commands_below(estate: &Estate, parent: &str) -> Vec<String> {
+    let help = estate.ends(0, &format!("{parent} -help"));
+    let (_, listed) = help.split_once("Commands:\n").unwrap_or_default();
+    let lines = listed.lines().take_while(|it| !it.is_empty());
+    let names = lines.filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
+    let names = names.filter(|it| !matches!(*it, "" | "help"));
+    names.map(|it| format!("{parent} {it}")).collect()
 }

@@ -35,25 +35,79 @@ fn a_new_state_in_any_bucket_holds_the_lock_and_writes_the_file() {
 }
 
 #[test]
-fn a_first_apply_that_is_denied_the_lock_or_the_file_goes_on_and_the_state_remembers() {
-    let denials: [fn(&str) -> bool; 2] = [|key| !key.contains(".pravo/"), |key| key == KEY];
-    for is_denied in denials {
-        let shared = without_setting(Kind::LockFile);
-        let server = shared.site.server();
-        deny(server, is_denied);
-        let printed = shared.ends(0, "pravo", &apply(1));
-        has(&printed, "allow pravo to lock and write it");
-
-        server.fail(|_| None);
-        let printed = shared.ends(0, "pravo", &apply(2));
-        assert!(!printed.contains("Warning"), "{printed}");
-        let keys = server.keys("");
-        assert!(
-            keys.iter()
-                .all(|it| it.contains(".pravo/") && !it.contains("lock")),
-            "{keys:?}"
+fn a_job_that_is_denied_the_lock_changes_nothing_until_it_has_the_setting() {
+    let shared = without_setting(Kind::LockFile);
+    deny(shared.site.server(), |key| !key.contains(".pravo/"));
+    for _ in 0..2 {
+        has(
+            &shared.ends(1, "pravo", &apply(1)),
+            "publish_tfstate = false",
         );
+        assert!(!shared.world.dir.join("began0").exists());
     }
+
+    shared.world.write("pravo.hcl", "publish_tfstate = false");
+    has(&shared.ends(0, "pravo", &apply(1)), "1 added");
+}
+
+#[test]
+fn a_job_that_is_denied_the_file_fails_and_keeps_terraform_out() {
+    let shared = without_setting(Kind::LockFile);
+    let server = shared.site.server();
+    deny(server, |key| key == KEY);
+    has(
+        &shared.ends(1, "pravo", &apply(1)),
+        "publish_tfstate = false",
+    );
+    assert!(shared.is_locked());
+
+    shared.world.write("pravo.hcl", "publish_tfstate = false");
+    let printed = shared.ends(0, "pravo", &apply(1));
+    has(&printed, "lacks the changes of an earlier apply");
+
+    server.fail(|_| None);
+    let (_, advice) = printed.split_once("\"pravo force-unlock ").unwrap();
+    let id = advice.split('"').next().unwrap();
+    shared.ends(0, "pravo", &format!("force-unlock -force {id}"));
+    assert!(!shared.is_locked());
+    assert_eq!(shared.ids_in_file().len(), 1);
+}
+
+#[test]
+fn a_record_that_has_vanished_is_not_created_again() {
+    for (side, added) in [("tfstate", "1 added"), ("pravo", "2 added")] {
+        let shared = without_setting(Kind::LockFile);
+        shared.ends(0, "pravo", &apply(3));
+        shared.ends(0, "pravo", &apply(2));
+
+        let server = shared.site.server();
+        let keys = server.keys(&format!("{KEY}.pravo/resources/"));
+        server.store().objects.remove(&keys[0]);
+        for line in [&apply(3), "state rm terraform_data.part[1]"] {
+            has(&shared.ends(1, "pravo", line), "has lost records");
+        }
+        assert_eq!(shared.ids_in_file().len(), 2);
+
+        shared.ends(0, "pravo", &format!("state import-tfstate -prefer={side}"));
+        has(&shared.ends(0, "pravo", &apply(3)), added);
+    }
+}
+
+#[test]
+fn a_record_that_an_unfinished_apply_has_deleted_is_not_lost() {
+    let shared = without_setting(Kind::LockFile);
+    shared.ends(0, "pravo", &apply(3));
+
+    let server = shared.site.server();
+    deny(server, |key| key == KEY);
+    shared.ends(1, "pravo", &apply(2));
+    shared.ends(0, "pravo", "plan -detailed-exitcode -var size=2");
+
+    let keys = server.keys(&format!("{KEY}.pravo/resources/"));
+    server.store().objects.remove(&keys[0]);
+    let printed = shared.ends(1, "pravo", "plan -var size=2");
+    has(&printed, "terraform_data.part[0]");
+    assert!(!printed.contains("part[2]"), "{printed}");
 }
 
 #[test]

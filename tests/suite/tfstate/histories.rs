@@ -32,7 +32,7 @@ struct History {
 impl History {
     fn new(kind: Kind, seed: u64) -> Self {
         let shared = Shared::new(kind, &["pravo"]);
-        shared.world.shell("rm _pravo.cue; mkdir .git");
+        shared.world.shell("rm _pravo.cue");
         Self {
             shared,
             kind,
@@ -158,7 +158,7 @@ impl History {
             return;
         }
 
-        let hidden = [".pravo .terraform", ""][self.dice.index(2)];
+        let hidden = [".terraform", ""][self.dice.index(2)];
         let copy = format!("rm -rf copy; mkdir copy; cp -R main.tf pravo.state {hidden} copy");
         self.steps.push(copy.clone());
         self.shared.world.shell(&copy);

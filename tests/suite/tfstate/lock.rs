@@ -10,7 +10,7 @@ use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
 const BUCKETS: [Kind; 4] = [Kind::LockFile, Kind::Table, Kind::Azure, Kind::Google];
-const OTHERS: [Kind; 3] = [Kind::Disk, Kind::Server("http"), Kind::Server("cloud")];
+const SERVERS: [Kind; 2] = [Kind::Server("http"), Kind::Server("cloud")];
 const DENIED: Fault = Fault::Refuse(403, "AccessDenied");
 
 /// Applies the second object alone.
@@ -27,8 +27,8 @@ fn assert_free_with(shared: &Shared, objects: usize) {
 }
 
 #[test]
-fn jobs_in_a_bucket_share_the_lock_and_the_last_releases_it() {
-    for kind in BUCKETS {
+fn jobs_share_the_lock_and_the_last_releases_it() {
+    for kind in BUCKETS.into_iter().chain([Kind::Disk]) {
         let shared = folder(kind);
         let slow = shared.start_held("pravo", 1);
         shared.ends(0, "pravo", SECOND);
@@ -40,8 +40,8 @@ fn jobs_in_a_bucket_share_the_lock_and_the_last_releases_it() {
 }
 
 #[test]
-fn jobs_take_turns_elsewhere() {
-    for kind in OTHERS {
+fn jobs_take_turns_on_a_server() {
+    for kind in SERVERS {
         let shared = folder(kind);
         let slow = shared.start_held("pravo", 1);
         let (output, writer) = std::io::pipe().unwrap();
@@ -71,7 +71,7 @@ fn jobs_take_turns_elsewhere() {
 
 #[test]
 fn the_next_apply_releases_the_lock_of_a_killed_job() {
-    for kind in BUCKETS.into_iter().chain(OTHERS) {
+    for kind in BUCKETS.into_iter().chain(SERVERS).chain([Kind::Disk]) {
         let shared = folder(kind);
         let mut job = shared.start_held("pravo", 1);
         job.kill().unwrap();
@@ -292,4 +292,30 @@ fn a_state_publishes_until_a_checkout_turns_that_off() {
         shared.ends(0, "pravo", &apply(size));
         assert_free_with(&shared, 2);
     }
+}
+
+#[test]
+fn an_apply_names_the_lock_that_it_leaves_to_another_job_and_its_advice_releases_that() {
+    let shared = folder(Kind::LockFile);
+    shared.ends(0, "pravo", &apply(1));
+
+    // A job on another machine has lost its keys, and so could not say that it has ended.
+    let server = shared.site.server();
+    let job = json!({
+        "who": "runner",
+        "host": "another",
+        "pid": 1,
+        "entered_at": pravo_model::Time::from_unix_ms(4_000_000_000_000),
+    });
+    let list = json!({"id": "left", "is_closed": false, "jobs": {"one": job}});
+    let key = format!("{}.pravo/tfstate-lock.json", shared.key());
+    server.store().plant(&key, list.to_string().into_bytes());
+
+    for size in [1, 2] {
+        let printed = shared.ends(0, "pravo", &apply(size));
+        has(&printed, "release it with \"pravo force-unlock left\"");
+        assert!(shared.is_locked());
+    }
+    shared.ends(0, "pravo", "force-unlock -force left");
+    assert_free_with(&shared, 2);
 }

@@ -110,10 +110,7 @@ fn terraform_takes_its_turn_from_the_newest_file_only() {
     let newest = in_bucket(&server);
 
     plant(after_terraform(earlier));
-    has(
-        &estate.ends(1, "plan"),
-        "would replace what pravo has recorded",
-    );
+    has(&estate.ends(1, "plan"), "was replaced by an older version");
 
     plant(after_terraform(newest));
     estate.ends(0, "apply -auto-approve -var note=newest");
@@ -306,15 +303,15 @@ fn a_missing_file_is_written_although_pravo_has_changed_nothing() {
 }
 
 #[test]
-fn sealing_names_the_file_that_stays_in_the_clear() {
+fn a_seal_does_not_go_with_the_setting() {
     let estate = folder();
     estate.world.write("_pravo.cue", SETTING);
     estate.apply();
 
     readers(&estate, "ada:admin");
     let printed = estate.ends(0, SEAL);
-    has(&printed, "a seal ends the publishing");
-    has(&printed, "which keeps those secrets in the clear");
+    has(&printed, "a seal replaces terraform.tfstate by a notice");
+    has(&printed, "take publish_tfstate out");
 
     has(&estate.ends(0, "plan"), "take the setting out");
     has(

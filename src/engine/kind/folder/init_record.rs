@@ -416,14 +416,14 @@ impl Folder<'_> {
     /// Notes where the state of a folder is, also for one that no `init` has looked at.
     pub(super) fn remember_place(
         &self,
-        place: &Place,
+        backend: &Backend,
         state: &StateLocation,
         dialect: Option<Dialect>,
-    ) {
+    ) -> Result<(), Error> {
         let remember = || {
             let mut files = InitRecord::read(self)?;
             let before = json::pretty(&files.own);
-            files.own.place = Some(place.clone());
+            files.own.place = Some(backend.place.clone());
             files.own.state = Some(state.clone());
             files.own.dialect = dialect;
             files.own.origin = match files.found {
@@ -439,9 +439,20 @@ impl Folder<'_> {
             }
             files.save_own(self)
         };
-        if let Err(error) = remember() {
-            self.warn_once(format!("a change of the backend may go unnoticed: {error}"));
-        }
+
+        // Any other state follows its place, and a change of that shows without this record.
+        let Some(cause) = remember().err().filter(|_| backend.is_state_named) else {
+            return Ok(());
+        };
+        let error = Diagnostic::error(format!(
+            "pravo can't note that the state is {state}, so it would miss a change of that location"
+        ));
+        let help = format!(
+            "make {} writable, or name another directory in TF_DATA_DIR",
+            self.data_directory()
+        );
+        let error = error.with_causes(cause.diagnostics()).with_help(help);
+        Err(Error::Failed(vec![error]))
     }
 
     /// Returns true if a state has records. It need not be possible to open its seal.

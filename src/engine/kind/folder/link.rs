@@ -1,8 +1,9 @@
 //! The link between the state of a folder and Terraform's state file.
 //!
-//! A command meets the file in two places. When it opens the state, `take_over.rs` imports the file
-//! if that is due. When it writes, it needs [`Changes`], which checks the file and takes
-//! Terraform's lock before the first write, and publishes the file after the last one.
+//! A command meets the file in two places. When it opens the state, `status.rs` compares the two,
+//! and `take_over.rs` imports the file if that is due. When it writes, it needs [`Changes`], which
+//! checks the file and takes Terraform's lock before the first write, and publishes the file after
+//! the last one.
 //!
 //! `decide.rs` has the rules as functions without effects, and the sync record in the state's
 //! metadata has the facts that they go by.
@@ -13,20 +14,23 @@ pub(crate) mod compare;
 mod contents;
 mod decide;
 pub(crate) mod digest;
-mod last_seen;
+mod lost_records;
 mod migration;
+mod notice;
 pub(super) mod pointer;
 mod publish;
 mod publisher;
 mod publishing;
 mod server;
 mod shelter;
+mod status;
 pub(crate) mod stored_file;
 pub(crate) mod take_over;
 
 pub use by_hand::Prefer;
 pub(crate) use changes::{Changes, Extent};
 pub(crate) use contents::{ExportContents, pulled_version, records_for_file};
+pub(crate) use decide::Publishing;
 pub(super) use migration::{Migration, Source};
 
 use super::Folder;
@@ -35,10 +39,10 @@ use crate::backend::lock_share::TfstateLockShare;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::tfstate::{FileBehind, TfstateStatus};
+use crate::kind::{StateAccess, StateStatus};
+use crate::tfstate::TfstateStatus;
 use compare::{compare, needs_file};
-use pravo_actors::codes;
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
 use std::cell::Cell;
@@ -87,31 +91,27 @@ impl TfstateLink {
 
     /// Gets ready for a write. It can be repeated, and then makes sure that all still holds.
     fn begin(&mut self, cancel: &CancelToken) -> Result<(), Error> {
-        if self.extent != Extent::Notes
-            && let Some(behind) = self.file_set_back()?
-        {
-            return Err(Error::Failed(vec![self.folder().set_back(&behind)]));
-        }
-
         match self.extent {
             Extent::Notes => self.note_place(),
-            Extent::Records | Extent::All => self.get_ahead(cancel),
-            Extent::Copy if self.publishing == Publishing::UnderLock => {
+            Extent::Records | Extent::All => {
+                self.overrule_file_behind()?;
+                self.get_ahead(cancel)
+            }
+            Extent::Copy if self.publishing == Publishing::Records => {
                 self.keep_terraform_out(cancel)
             }
             Extent::Copy => Ok(()),
         }
     }
 
-    /// Returns a local file that was deleted or put back before this command began to write.
-    /// Publishing would hide that from the next command.
-    fn file_set_back(&self) -> Result<Option<FileBehind>, Error> {
-        let is_guarded =
-            self.publishing == Publishing::OnDisk && self.extent != Extent::All && !self.is_ahead;
-        match self.place().filter(|_| is_guarded) {
-            Some(place) => self.folder().file_set_back(place, &self.state),
-            None => Ok(None),
+    /// Lets a command that replaces all records overwrite a file that is missing or older.
+    fn overrule_file_behind(&mut self) -> Result<(), Error> {
+        if self.extent == Extent::All {
+            self.folder()
+                .overrule_file_behind(&self.backend, &self.state)?;
+            self.state = self.state.as_last_seen();
         }
+        Ok(())
     }
 
     /// Checks that Terraform has not worked since the state was opened, and from then on keeps the
@@ -133,7 +133,17 @@ impl TfstateLink {
         };
         let is_checked = self.is_ahead && self.share.as_ref().is_some_and(|it| it.is_unbroken);
         if !is_checked && self.has_news()? {
-            return Err(outdated());
+            let state = folder.reopen(&self.state)?;
+            return Err(
+                match folder.compare_with_file(backend, &state, StateAccess::Show)? {
+                    StateStatus::FileBehind(behind) => Error::Failed(vec![behind.error]),
+                    StateStatus::Absent
+                    | StateStatus::OnlyTfstate(_)
+                    | StateStatus::Current
+                    | StateStatus::FileAhead(_)
+                    | StateStatus::Conflict(_) => outdated(),
+                },
+            );
         }
         folder.leave_pointer(backend, self.publishing, true)?;
 
@@ -149,8 +159,12 @@ impl TfstateLink {
             return Err(outdated());
         }
 
-        if opened.is_file_current() && folder.publishing(backend, &self.state) == Publishing::Off {
-            folder.warn_of_outdated_file(backend, &self.state);
+        match self.publishing {
+            Publishing::Off if opened.is_file_current() => {
+                folder.warn_of_outdated_file(backend, &self.state);
+            }
+            Publishing::Notice => self.leave_notice(cancel)?,
+            Publishing::Off | Publishing::Records => {}
         }
         self.is_ahead = true;
         Ok(())
@@ -189,15 +203,12 @@ impl TfstateLink {
         }
     }
 
-    /// Takes Terraform's lock if the state publishes under it, and else checks that it is free.
+    /// Takes Terraform's lock if the state publishes its records, and else checks that it is free.
     fn keep_terraform_out(&mut self, cancel: &CancelToken) -> Result<(), Error> {
-        if self.publishing == Publishing::UnderLock && !self.backend.is_bypassed {
+        if self.publishing == Publishing::Records && !self.backend.is_bypassed {
             self.folder()
                 .refuse_to_publish(&self.backend, &self.state)?;
-            match self.hold_lock(cancel) {
-                Err(error) if self.give_up_default(&error)? => {}
-                held => return held,
-            }
+            return self.hold_lock(cancel);
         }
 
         let Some(place) = &self.backend.place.tfstate else {
@@ -219,27 +230,10 @@ impl TfstateLink {
             return share.renew(storage);
         }
         if let Some(place) = self.place() {
-            let share = TfstateLockShare::begin(storage, place, self.state.clone(), cancel)?;
-            self.share = Some(share);
+            let share = TfstateLockShare::begin(storage, place, self.state.clone(), cancel);
+            self.share = Some(share.map_err(|it| self.folder().advise_on_denial(it))?);
         }
         Ok(())
-    }
-
-    /// Ends the default for good, if the first apply was denied the file or its lock. Returns false
-    /// if the error is another one, or if the state has to publish.
-    fn give_up_default(&mut self, error: &Error) -> Result<bool, Error> {
-        let folder = self.folder();
-        if !error.has_code(codes::ACCESS_DENIED)
-            || folder.publish_setting().is_some()
-            || !folder.wait(self.state.change_sync(TfstateSync::stop_publishing))?
-        {
-            return Ok(false);
-        }
-
-        tracing::debug!(%error, "the state does not publish");
-        folder.warn_of_denied_file(&self.backend);
-        self.publishing = Publishing::Off;
-        Ok(true)
     }
 
     /// Returns true unless the file is the last one that pravo has seen. Other jobs may publish
@@ -260,7 +254,7 @@ impl TfstateLink {
         };
         loop {
             match compare(&folder, place, &before)? {
-                TfstateStatus::Known(_) => return Ok(false),
+                TfstateStatus::Known => return Ok(false),
                 TfstateStatus::Missing => return Ok(needs_file(self.publishing, place, &before)),
                 TfstateStatus::New(_) => {}
             }

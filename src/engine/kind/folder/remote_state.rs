@@ -184,15 +184,9 @@ fn manager_of(
     };
 
     // Terraform may have destroyed all that was published there, or the file may have a new name.
-    if file.is_none() && sync.expects_file() && sync.has_written() {
-        let may_be_unwanted = sync.publishes_by_default() && !meta.sealed && place.bucket.is_none();
-        if !sync.is_ahead() && !may_be_unwanted {
-            return Err(RemoteStateError::Missing(place.to_string()));
-        }
-        context.warn_once(format!(
-            "{place} is missing, so its outputs are read from {location}; if that root has moved, \
-             they are out of date"
-        ));
+    let is_written = sync.publishes() && (!meta.sealed || sync.has_notice());
+    if file.is_none() && is_written && sync.expects_file() && sync.has_written() {
+        return Err(RemoteStateError::Missing(place.to_string()));
     }
 
     // A file that nobody has asked for is only a copy, and hides fewer values than the records do.

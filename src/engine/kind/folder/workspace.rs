@@ -186,9 +186,6 @@ impl Workspaces {
         if let Some((place, file)) = file {
             file.delete(context, place)?;
         }
-        if let Some(backend) = &settings.backend {
-            Folder::of(context).forget_local_file(&backend.place);
-        }
         let objects = state.objects();
         let mut keys = Vec::new();
         for directory in DIRECTORIES {

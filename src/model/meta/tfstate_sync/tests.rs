@@ -1,6 +1,6 @@
 //! Tests for the transitions of the sync record, as a table.
 
-use super::{Confirmation, Publishing, TfstateSync};
+use super::{Confirmation, TfstateSync};
 use crate::TransactionId;
 use crate::terraform::TfstateVersion;
 
@@ -22,14 +22,6 @@ fn version(name: &str, serial: u64) -> TfstateVersion {
     }
 }
 
-fn publishing(word: &str) -> Publishing {
-    match word {
-        "disk" => Publishing::OnDisk,
-        "bucket" => Publishing::UnderLock,
-        _ => Publishing::Off,
-    }
-}
-
 impl History {
     /// Makes the transitions that a text names, such as `import t, change`.
     fn of(steps: &str) -> Self {
@@ -47,21 +39,22 @@ impl History {
         let confirmation = Confirmation {
             begun: named.as_ref().map_or(self.begun, |it| it.serial),
             idle_at: (verb != "confirm-busy").then_some(&txn),
+            resources: 0,
             is_in_each_checkout: verb == "confirm-local",
         };
 
         let sync = &mut self.sync;
         match verb {
-            "claim" => drop(sync.claim("default", String::new(), publishing(object))),
+            "claim" => drop(sync.claim("default", String::new(), object == "on")),
             "set" => sync.follow_settings(String::new(), object.parse().ok()),
-            "deny" => drop(sync.stop_publishing()),
-            "migrate" => sync.migrate(publishing(object), None),
-            "migrate-over" => sync.migrate(Publishing::OnDisk, named.as_ref()),
+            "migrate" => sync.migrate(object == "on", None),
+            "migrate-over" => sync.migrate(true, named.as_ref()),
+            "notice" => sync.confirm_notice(&named.unwrap(), false),
             "kill-import" => sync.begin_import(None),
             "import" => {
                 self.versions.push(version(object, 7));
                 sync.begin_import(None);
-                sync.finish_import(&version(object, 7), &txn, false);
+                sync.finish_import(&version(object, 7), &txn, 0, false);
             }
             "prefer" => {
                 self.versions.push(version(object, 9));
@@ -104,6 +97,7 @@ fn each_history_ends_in_its_stage() {
         ("WRITE", "ta", None, false),
         ("WRITE, confirm a", "a", Some("a"), true),
         ("WRITE, confirm-local a", "ta", Some("a"), true),
+        ("WRITE, notice a", "a", None, false),
         ("WRITE, confirm-busy a", "a", None, false),
         ("WRITE, change, confirm a", "a", None, false),
         ("WRITE, confirm a, change", "a", None, false),
@@ -134,31 +128,34 @@ fn each_history_ends_in_its_stage() {
 }
 
 #[test]
-fn a_state_remembers_how_it_publishes() {
-    const WRITE: &str = "change, begin, announce a, confirm a";
-
-    // The steps, the kind of its place, and the result.
-    for (steps, place, expected) in [
-        ("", "bucket", "bucket"),
-        ("claim disk", "disk", "disk"),
-        ("claim bucket, import t", "bucket", "bucket"),
-        ("claim off", "bucket", "off"),
-        ("claim off, claim bucket", "bucket", "off"),
-        ("claim bucket, deny", "bucket", "off"),
-        ("claim bucket, WRITE, deny", "bucket", "bucket"),
-        ("claim bucket, set true, deny", "bucket", "bucket"),
-        ("claim bucket, set false, set none", "bucket", "off"),
-        ("claim disk, set true, set none", "disk", "bucket"),
-        ("claim off, migrate disk", "disk", "disk"),
-        ("claim off, migrate bucket", "bucket", "off"),
-        ("claim bucket, migrate disk", "disk", "disk"),
-        ("claim disk, migrate bucket", "bucket", "bucket"),
-        ("claim off, set true, migrate disk", "disk", "bucket"),
-        // An earlier release has migrated this one.
-        ("claim disk", "bucket", "off"),
+fn a_state_remembers_if_it_publishes() {
+    for (steps, expected) in [
+        ("claim on", true),
+        ("claim on, import t", true),
+        ("claim off", false),
+        ("claim off, claim on", false),
+        ("claim on, set false, set none", false),
+        ("claim off, set true, set none", true),
+        ("claim off, migrate on", true),
+        ("claim on, migrate off", false),
+        ("claim off, set true, migrate off", true),
+        ("claim off, change, begin, announce a, notice a", true),
     ] {
-        let sync = History::of(&steps.replace("WRITE", WRITE)).sync;
-        let found = sync.publishing(publishing(place));
-        assert_eq!(found, publishing(expected), "{steps} in {place}");
+        assert_eq!(History::of(steps).sync.publishes(), expected, "{steps}");
+    }
+}
+
+#[test]
+fn a_notice_counts_until_the_file_is_another() {
+    for (steps, expected) in [
+        ("change", true),
+        ("begin, announce b", true),
+        ("begin, announce b, confirm b", false),
+        ("import u", false),
+        ("prefer u", false),
+        ("migrate on", false),
+    ] {
+        let history = History::of(&format!("begin, announce a, notice a, {steps}"));
+        assert_eq!(history.sync.has_notice(), expected, "{steps}");
     }
 }

@@ -1,6 +1,6 @@
 //! The transitions of a sync record. Nothing else changes one.
 
-use super::{Dialect, Publishing, StoredVersion, TfstateSync};
+use super::{Dialect, StoredVersion, TfstateSync};
 use crate::TransactionId;
 use crate::terraform::TfstateVersion;
 
@@ -25,22 +25,24 @@ pub struct Confirmation<'a> {
     pub begun: u64,
     /// The moment at which they were read, if no apply was running then.
     pub idle_at: Option<&'a TransactionId>,
+    /// The number of resources among them.
+    pub resources: usize,
     /// True if each checkout may have a file of its own, so that earlier versions stay known.
     pub is_in_each_checkout: bool,
 }
 
 /// The place of the state, and how it publishes.
 impl TfstateSync {
-    /// Ties a new state to a workspace and a place, with the `default` way to publish there.
+    /// Ties a new state to a workspace and a place, and notes if it `publishes` there unasked.
     /// Returns false if it has a workspace already.
-    pub fn claim(&mut self, workspace: &str, place: String, default: Publishing) -> bool {
+    pub fn claim(&mut self, workspace: &str, place: String, publishes: bool) -> bool {
         if self.is_claimed() {
             return false;
         }
 
         workspace.clone_into(&mut self.workspace);
         self.place = Some(place);
-        self.publish_unasked(default);
+        self.publish_unasked(publishes);
         true
     }
 
@@ -53,34 +55,21 @@ impl TfstateSync {
         }
     }
 
-    /// Notes the path of a current local file in its git repository.
-    pub fn note_path(&mut self, path: &str) {
-        self.path_in_repository = Some(path.to_owned());
-    }
-
-    /// Gives up the default, because the first apply may not write the file or take its lock.
-    /// Returns false if the state is not on trial.
-    pub fn stop_publishing(&mut self) -> bool {
-        let is_on_trial = self.is_on_trial();
-        if is_on_trial {
-            self.publish_unasked(Publishing::Off);
-            self.published = None;
-        }
-        is_on_trial
-    }
-
-    /// Notes that the state has moved to another backend, which has no file of it yet. A state that
-    /// nobody has asked to publish does so on a disk, and keeps its choice elsewhere.
+    /// Notes that the state has moved to another place, which has no file of it yet. A state that
+    /// nobody has asked to publish follows the default of that place, which `publishes` gives.
     ///
     /// `left_over` is a file that lies at the new place. If that is an earlier version of this
     /// state, it may be overwritten.
-    pub fn migrate(&mut self, default: Publishing, left_over: Option<&TfstateVersion>) {
-        self.may_lack_file = true;
-        self.path_in_repository = None;
+    pub fn migrate(&mut self, publishes: bool, left_over: Option<&TfstateVersion>) {
+        self.awaits_file = true;
         self.stored = None;
+        if let Some(published) = &mut self.published {
+            published.is_notice = false;
+        }
+
         let is_asked = self.publishes && !self.publishes_by_default;
-        if !is_asked && (default == Publishing::OnDisk || self.publishes_by_default) {
-            self.publish_unasked(default);
+        if !is_asked {
+            self.publish_unasked(publishes);
         }
 
         if let Some(file) = left_over.filter(|it| it.serial < self.last_serial())
@@ -91,9 +80,9 @@ impl TfstateSync {
         }
     }
 
-    fn publish_unasked(&mut self, default: Publishing) {
-        self.publishes = default == Publishing::UnderLock;
-        self.publishes_by_default = default != Publishing::Off;
+    fn publish_unasked(&mut self, publishes: bool) {
+        self.publishes = publishes;
+        self.publishes_by_default = publishes;
     }
 }
 
@@ -103,7 +92,6 @@ impl TfstateSync {
     /// until that has finished, so an import that is killed is done again.
     pub fn begin_import(&mut self, dialect: Option<Dialect>) {
         *self = Self {
-            has_written_before: self.has_ever_written(),
             workspace: std::mem::take(&mut self.workspace),
             place: self.place.take(),
             publishes: self.publishes,
@@ -119,12 +107,14 @@ impl TfstateSync {
         &mut self,
         file: &TfstateVersion,
         txn: &TransactionId,
+        resources: usize,
         is_from_elsewhere: bool,
     ) {
         self.tfstate = Some(file.clone());
         self.imported_by = Some(txn.clone());
         self.newer_after = Some(txn.clone());
-        self.may_lack_file = is_from_elsewhere;
+        self.resources = Some(resources);
+        self.awaits_file = is_from_elsewhere;
     }
 
     /// Notes that the records are about to change, so that no file written so far holds them all.
@@ -147,11 +137,12 @@ impl TfstateSync {
     ) {
         self.tfstate = Some(file.clone());
         self.imported_by = None;
-        self.path_in_repository = None;
-        self.may_lack_file = is_from_elsewhere;
+        self.resources = None;
+        self.awaits_file = is_from_elsewhere;
         if let Some(published) = &mut self.published {
             published.digests.clear();
             published.has_replaced_import = false;
+            published.is_notice = false;
         }
         self.begin_changes(dialect);
     }
@@ -164,8 +155,7 @@ impl TfstateSync {
         *self = Self {
             place: self.place.take().or_else(|| copy.place.clone()),
             dialect: copy.dialect,
-            has_written_before: before.into_iter().chain([copy]).any(Self::has_ever_written),
-            path_in_repository: None,
+            resources: None,
             stored: None,
             ..publisher.unwrap_or(copy).clone()
         };
@@ -231,11 +221,30 @@ impl TfstateSync {
         };
 
         published.serial = version.serial;
+        published.is_notice = false;
         if !confirmation.is_in_each_checkout {
             published.digests.drain(..position);
             published.has_replaced_import = true;
         }
         self.cover(version, confirmation);
+    }
+
+    /// Like [`TfstateSync::confirm`], for a notice. That has no records, so they stay ahead of it.
+    /// The state publishes again once its seal is taken off.
+    pub fn confirm_notice(&mut self, version: &TfstateVersion, is_in_each_checkout: bool) {
+        let confirmation = Confirmation {
+            begun: version.serial,
+            idle_at: None,
+            resources: 0,
+            is_in_each_checkout,
+        };
+        self.confirm(version, confirmation);
+        self.begin_changes(None);
+
+        self.published.get_or_insert_default().is_notice = true;
+        if !self.publishes {
+            self.publish_unasked(true);
+        }
     }
 
     /// Notes that the imported version has all that a new one would have, so that none is written.
@@ -249,13 +258,14 @@ impl TfstateSync {
     fn cover(&mut self, version: &TfstateVersion, confirmation: Confirmation<'_>) {
         let published = self.published.get_or_insert_default();
         published.covered = published.covered.max(confirmation.begun);
-        self.may_lack_file = confirmation.is_in_each_checkout;
+        self.awaits_file = confirmation.is_in_each_checkout;
 
         let is_undisturbed =
             !published.is_outdated && self.highest_serial == Some(confirmation.begun);
         if let Some(moment) = confirmation.idle_at.filter(|_| is_undisturbed) {
             self.exported = Some((version.lineage.clone(), version.serial));
             self.newer_after = Some(moment.clone());
+            self.resources = Some(confirmation.resources);
         }
     }
 

@@ -1,15 +1,14 @@
 //! Runs `state import-tfstate` in a folder, by which the user chooses a side in a conflict, or
-//! gives pravo a pulled copy of the file.
+//! gives pravo a pulled copy of the file. A push chooses a side too.
 
 use super::compare::{conflict, losses, needs_file, read_named};
-use super::take_over::{edges, empty_file};
+use super::take_over::{edges, empty_file, sync_of};
 use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
-use crate::kind::Variables;
 use crate::kind::folder::Folder;
 use crate::kind::folder::backup::Backup;
-use pravo_model::meta::{Publishing, TfstateSync};
+use crate::kind::{StateAccess, StateStatus, Variables};
 use pravo_spec::Settings;
 use pravo_spec::terraform::Backend;
 use pravo_store::State;
@@ -41,11 +40,12 @@ impl Folder<'_> {
 
         self.refuse_second_state(backend, &settings.state)
             .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
+        let place = backend.place.tfstate.as_ref();
+        let is_expected =
+            place.is_some_and(|it| needs_file(self.publishing(backend, &state), it, &sync));
         let mut file = match read_named(self, backend, path)? {
             Some(file) => file,
-            None if prefer.is_some() && self.misses_file(backend, &state, &sync)? => {
-                empty_file(&state, &sync)
-            }
+            None if prefer.is_some() && is_expected => empty_file(&state, &sync),
             None => {
                 return Err(Error::failed(
                     "pravo finds no state file in the backend; name a copy of it",
@@ -69,7 +69,6 @@ impl Folder<'_> {
         }
         self.admit(StateEdit::ImportTfstate)?;
         // A team that leaves a server may have locked it for good.
-        let place = backend.place.tfstate.as_ref();
         refuse_if_locked(
             &self.storage,
             place.filter(|it| it.server.is_none() || path.is_none()),
@@ -111,28 +110,35 @@ impl Folder<'_> {
             &self.reopen(locker.state())?,
             &settings.state,
             dialect,
-        );
-        self.forget_local_file(&backend.place);
+        )?;
         self.catch_up(Duration::ZERO)?;
         Ok(file.records.len())
     }
 
-    /// Returns true if the user has to say what a missing file means.
-    fn misses_file(
+    /// Publishes a state that was pushed to an empty location, where its file may be missing too.
+    pub(crate) fn publish_copy(&self) -> Result<(), Error> {
+        let settings = self.settings()?;
+        let state = self.storage.open(&settings.state)?;
+        if let Some(backend) = settings.backend.filter(|_| sync_of(&state).is_some()) {
+            self.overrule_file_behind(&backend, &state)?;
+        }
+        self.catch_up(Duration::ZERO)
+    }
+
+    /// Lets the records that the user has pushed win over a file that is missing or older.
+    pub(super) fn overrule_file_behind(
         &self,
         backend: &Backend,
         state: &State,
-        sync: &TfstateSync,
-    ) -> Result<bool, Error> {
-        Ok(
-            match (self.publishing(backend, state), &backend.place.tfstate) {
-                (Publishing::OnDisk, _) => sync.has_seen_file(),
-                (publishing, Some(place)) => {
-                    needs_file(publishing, place, sync)
-                        || self.copy_without_file(backend, state)?.is_some()
-                }
-                (_, None) => false,
-            },
-        )
+    ) -> Result<(), Error> {
+        let status = self.compare_with_file(backend, state, StateAccess::Show)?;
+        if let StateStatus::FileBehind(behind) = status {
+            let locker = self.storage.writer(state.clone())?;
+            self.wait(locker.state().change_sync(|sync| {
+                sync.prefer_records_to(&behind.version, None, behind.is_missing);
+                true
+            }))?;
+        }
+        Ok(())
     }
 }

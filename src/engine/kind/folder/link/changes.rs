@@ -3,7 +3,7 @@
 //!
 //! A root in CUE has no file, so there both do nothing.
 
-use super::TfstateLink;
+use super::{Publishing, TfstateLink};
 use crate::applied::Applied;
 use crate::cancel::CancelToken;
 use crate::context::Context;
@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::retry::{self, AttemptScope};
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use pravo_model::Severity;
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_spec::terraform::Backend;
 use pravo_store::{Locker, State};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -31,8 +31,8 @@ pub(crate) enum Extent {
     Notes,
     /// Records or outputs. From then on, a newer file is a conflict until this one is published.
     Records,
-    /// All records and outputs, from a state file that the user names. That also settles which side
-    /// wins if a local file was deleted or put back.
+    /// All records and outputs, from a state file that the user names. They win over a published
+    /// file that is missing or older.
     All,
     /// A copy of a state, which brings its own sync record.
     Copy,
@@ -82,7 +82,9 @@ impl Context {
             return Ok(());
         };
         let state = self.storage.open(&settings.state)?;
-        TfstateLink::new(folder, &backend, &state, extent).end(false, timeout)
+        let mut link = TfstateLink::new(folder, &backend, &state, extent);
+        link.overrule_file_behind()?;
+        link.end(false, timeout)
     }
 
     /// Takes Terraform's lock in the place of the jobs that have left it, publishes their work, and
@@ -92,7 +94,7 @@ impl Context {
             return Ok(());
         };
         let mut link = TfstateLink::new(folder, backend, state, Extent::Notes);
-        link.publishing = Publishing::UnderLock;
+        link.publishing = Publishing::Records;
 
         let taken = link.keep_terraform_out(&CancelToken::default());
         finish(&mut link, taken, Duration::ZERO, |(), failure| failure)
@@ -100,8 +102,8 @@ impl Context {
 }
 
 impl Changes {
-    /// Checks Terraform's file, and takes its lock if the state publishes under it. `timeout` is
-    /// the time to wait for that lock.
+    /// Checks Terraform's file, and takes its lock if the state publishes. `timeout` is the time to
+    /// wait for that lock.
     pub(crate) fn begin(
         context: &Context,
         backend: Option<&Backend>,
@@ -144,7 +146,7 @@ impl Changes {
         let link = Arc::clone(self.changing_link()?);
         let others_publish = {
             let link = locked(&link);
-            link.publishing == Publishing::UnderLock
+            link.publishing == Publishing::Records
                 || super::sync_of(&link.state).is_some_and(TfstateSync::has_begun_to_publish)
         };
 
@@ -155,7 +157,7 @@ impl Changes {
     /// Runs the steps of an apply. What they record is published at intervals, and at once if the
     /// apply is cancelled, so that a runner which vanishes loses little.
     pub(crate) fn during<T>(&self, cancel: &CancelToken, steps: impl FnOnce() -> T) -> T {
-        let publishes = |it: &&Arc<_>| locked(it).publishing != Publishing::Off;
+        let publishes = |it: &&Arc<_>| locked(it).publishing == Publishing::Records;
         let Some(link) = self.changing_link().filter(publishes) else {
             return steps();
         };

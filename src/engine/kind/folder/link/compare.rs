@@ -1,7 +1,8 @@
 //! Compares Terraform's state file with pravo's state. The file is either the last version that
 //! pravo has seen, a new one, or missing.
 
-use super::decide::{self, Difference};
+use super::decide::{self, Difference, Publishing};
+use super::notice;
 use super::stored_file::{Reading, StoredFile, read_tfstate};
 use crate::backend::server;
 use crate::context::Context;
@@ -10,7 +11,7 @@ use crate::kind::folder::Folder;
 use crate::tfstate::{ConfirmedRecords, TfstateContents, version_of};
 pub(crate) use crate::tfstate::{EarlyComparison, TfstateStatus};
 use pravo_model::hash::sha256_hex;
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{CommandHints, Diagnostic};
 use pravo_spec::terraform::{Backend, Tfstate};
@@ -79,7 +80,7 @@ pub(crate) fn read_if_changed(
 ) -> Result<Option<TfstateContents>, Error> {
     Ok(match compare(context, place, sync)? {
         TfstateStatus::New(file) => Some(*file),
-        TfstateStatus::Known(_) | TfstateStatus::Missing => None,
+        TfstateStatus::Known | TfstateStatus::Missing => None,
     })
 }
 
@@ -91,12 +92,12 @@ pub(crate) fn compare(
 ) -> Result<TfstateStatus, Error> {
     let text = if server::is_of_copy(place, sync) {
         let Some(text) = read_from_old_server(context, place, sync) else {
-            return Ok(TfstateStatus::Known(sync.imported_digest().to_owned()));
+            return Ok(TfstateStatus::Known);
         };
         Some(text)
     } else {
         let file = match StoredFile::read_if_changed(context, place, sync, |it| sync.knows(it))? {
-            Reading::Unchanged(stored) => return Ok(TfstateStatus::Known(stored.file.sha256)),
+            Reading::Unchanged(_) => return Ok(TfstateStatus::Known),
             Reading::Read(file) => file,
         };
         let text = text_of(context, place, &file, sync)?;
@@ -116,7 +117,10 @@ pub(crate) fn compare(
 
     let digest = sha256_hex(text.as_bytes());
     if is_known(place, &text, &digest, sync) {
-        return Ok(TfstateStatus::Known(digest));
+        return Ok(TfstateStatus::Known);
+    }
+    if notice::is_notice(&text) {
+        return Err(notice::without_state(place));
     }
 
     let decrypted = Folder::of(context).decrypt(place, &text, Encrypted::OwnState)?;
@@ -151,10 +155,13 @@ fn read_from_old_server(context: &Context, place: &Tfstate, sync: &TfstateSync) 
 }
 
 /// Returns true if pravo has imported or written a text of the state file. A pull writes the file
-/// anew, so a copy from a server is recognised by its lineage and its serial number.
+/// anew, so a copy from a server is recognised by its lineage and its serial number. One notice is
+/// as good as another, as after the state was restored.
 pub(crate) fn is_known(place: &Tfstate, text: &str, digest: &str, sync: &TfstateSync) -> bool {
     let is_copy = |imported: &TfstateVersion| imported.is_same_version(&version_of(text));
-    sync.knows(digest) || server::is_of_copy(place, sync) && sync.imported().is_some_and(is_copy)
+    sync.knows(digest)
+        || sync.has_notice() && notice::is_notice(text)
+        || server::is_of_copy(place, sync) && sync.imported().is_some_and(is_copy)
 }
 
 /// Reads a pulled copy of the state file, or else the file in the backend. A copy gets the digest
@@ -195,19 +202,12 @@ pub(super) fn read_named(
 /// may be deleted, but on a server "no file" may also mean wrong credentials.
 pub(crate) fn needs_file(publishing: Publishing, place: &Tfstate, sync: &TfstateSync) -> bool {
     let is_on_server = place.server.is_some() && !server::is_of_copy(place, sync);
-    sync.expects_file() && (publishing == Publishing::UnderLock || is_on_server)
-}
-
-/// Returns the error for such a backend.
-pub(crate) fn missing(place: &Tfstate, command_hints: &CommandHints) -> Diagnostic {
-    Diagnostic::error(format!(
-        "{place} is missing or empty, although pravo has seen a state there; its objects may have \
-         been destroyed, or the login may be for another state"
-    ))
-    .with_help(format!(
-        "put the file back, or keep pravo's records with {}, or drop them with -prefer=tfstate",
-        command_hints.quote("state import-tfstate -prefer=pravo")
-    ))
+    let is_written = match publishing {
+        Publishing::Records => true,
+        Publishing::Notice => sync.has_notice(),
+        Publishing::Off => false,
+    };
+    sync.expects_file() && (is_written || is_on_server)
 }
 
 /// Returns a line for each resource that an import of a file would lose or bring back.
@@ -238,17 +238,20 @@ pub(super) fn conflict(
     let mut error = Diagnostic::error(format!(
         "{name} has changed, and importing it would replace what pravo has recorded"
     ));
-    for line in differences.iter().take(MAX_NAMED) {
-        error.add_cause("", Diagnostic::error(line));
-    }
-    if differences.len() > MAX_NAMED {
-        error.add_cause(
-            "",
-            Diagnostic::error(format!("and {} more", differences.len() - MAX_NAMED)),
-        );
-    }
+    add_differences(&mut error, differences);
     error.with_help(format!(
         "choose one with {} or -prefer=pravo",
         command_hints.quote("state import-tfstate -prefer=tfstate")
     ))
+}
+
+/// Lists the first differences below an error, and counts the rest.
+pub(super) fn add_differences(error: &mut Diagnostic, differences: &[String]) {
+    for line in differences.iter().take(MAX_NAMED) {
+        error.add_cause("", Diagnostic::error(line));
+    }
+    if differences.len() > MAX_NAMED {
+        let rest = format!("and {} more", differences.len() - MAX_NAMED);
+        error.add_cause("", Diagnostic::error(rest));
+    }
 }

@@ -3,61 +3,66 @@
 #[cfg(test)]
 mod tests;
 
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, Mode, Record};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns how a state publishes. `setting` is `publish_tfstate`, and `default` is what a new state
-/// in its place would do. `may_publish` is false if the file would give away secrets, or has no
-/// lock.
-pub(super) fn publishing(
-    setting: Option<bool>,
-    default: Publishing,
-    sync: Option<&TfstateSync>,
-    may_publish: impl FnOnce() -> bool,
-) -> Publishing {
-    match (setting, sync.map_or(default, |it| it.publishing(default))) {
-        (Some(true), _) => Publishing::UnderLock,
-        (None, remembered) if remembered != Publishing::Off && may_publish() => remembered,
-        _ => Publishing::Off,
+/// Says what pravo keeps in the place of Terraform's file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Publishing {
+    /// The file stays as it is.
+    Off,
+    /// An apply holds Terraform's lock from its first change until the file has its records.
+    Records,
+    /// The state is sealed, so its file is a notice that Terraform refuses.
+    Notice,
+}
+
+impl Publishing {
+    /// Completes the sentence "the file".
+    pub(super) fn outcome(self) -> &'static str {
+        match self {
+            Self::Off => "stays as it is",
+            Self::Records => "is kept up to date",
+            Self::Notice => "gives way to a notice that Terraform refuses",
+        }
     }
 }
 
-/// The facts that say how old a local file is.
+/// The facts that say how a state publishes.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct LocalFile {
-    /// Its serial number, unless it is missing.
-    pub(super) serial: Option<u64>,
-    /// That of the last version which has been seen at this place.
-    pub(super) seen_here: Option<u64>,
-    /// That of the last version which the state has imported or written.
-    pub(super) newest: u64,
-    /// True if the state has published at another path of the git repository.
-    pub(super) has_other_path: bool,
+pub(super) struct PublishingFacts {
+    /// The value of `publish_tfstate`.
+    pub(super) setting: Option<bool>,
+    /// What the state remembers, unless it is new.
+    pub(super) remembered: Option<bool>,
+    /// True if the state lies beside its file.
+    pub(super) is_beside_file: bool,
+    pub(super) is_sealed: bool,
+    /// True if pravo can lock and write the file.
+    pub(super) is_writable: bool,
+    /// True if the folder asks for encryption, or for a seal.
+    pub(super) has_secrets: bool,
 }
 
-/// The age of a local file that the state knows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Age {
-    Current,
-    /// It is old or missing, as in a pipeline that hands on only pravo's state.
-    NeverUpdated,
-    /// Somebody has deleted it, has put an older one in its place, or has copied its folder
-    /// without it.
-    SetBack,
-}
+/// Returns how a state publishes. A setting that can't be followed is refused elsewhere.
+pub(super) fn publishing(facts: PublishingFacts) -> Publishing {
+    if facts.is_sealed {
+        let has_file = facts.is_beside_file || facts.remembered == Some(true);
+        return if facts.setting.unwrap_or(has_file) && facts.is_writable {
+            Publishing::Notice
+        } else {
+            Publishing::Off
+        };
+    }
 
-pub(super) fn age(file: LocalFile) -> Age {
-    let is_older_than = |serial| file.serial.is_none_or(|it| it < serial);
-    if !is_older_than(file.newest) {
-        Age::Current
-    } else if file.seen_here.is_some_and(is_older_than)
-        || file.serial.is_none() && file.has_other_path
-    {
-        Age::SetBack
+    let is_usual = facts.remembered.unwrap_or(facts.is_beside_file);
+    let is_possible = facts.is_writable && !facts.has_secrets;
+    if facts.setting.unwrap_or(is_usual && is_possible) {
+        Publishing::Records
     } else {
-        Age::NeverUpdated
+        Publishing::Off
     }
 }
 

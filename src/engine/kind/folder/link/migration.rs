@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
 use crate::tfstate::{TfstateContents, version_of};
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::terraform::{Backend, Place, Tfstate};
@@ -47,7 +47,7 @@ impl Folder<'_> {
                 let state = self.storage.open(location)?;
                 let newer = self.newer_file(&old, &state)?;
                 if newer.is_none() {
-                    self.refuse_file_set_back(&old, &backend.place, &state)?;
+                    self.refuse_copy_without_file(&old, &backend.place, &state)?;
                 }
                 newer
             }
@@ -98,14 +98,13 @@ impl Folder<'_> {
         self.point_to(&backend, &target, self.asks_to_publish(), has_changes)?;
 
         let left_over = self.left_over_file(&backend, &stored)?;
-        let default = self.initial_publishing(&backend, &stored);
+        let publishes = self.publishes_when_new(&backend, &stored);
         self.bind(&target, Some(&old), &backend.place, |sync| {
             if !old.has_same_backend(&backend.place) {
-                sync.migrate(default, left_over.as_ref());
+                sync.migrate(publishes, left_over.as_ref());
             }
         })?;
 
-        self.forget_local_file(&backend.place);
         let bound = self.storage.open_as_stored(&target)?;
         self.shelter_state(&backend, self.publishing(&backend, &bound));
         Ok(())
@@ -127,33 +126,35 @@ impl Folder<'_> {
         Error::Failed(vec![error.with_help(help)])
     }
 
-    /// Fails if the old local file was deleted or put back, as in a copy for another environment.
-    /// But Terraform's own migration empties that file too, and leaves one at the new place.
-    fn refuse_file_set_back(&self, old: &Place, new: &Place, state: &State) -> Result<(), Error> {
-        let is_on_disk = sync_of(state)
-            .is_some_and(|it| it.publishing(Publishing::OnDisk) == Publishing::OnDisk);
-        let Some(place) = old
-            .tfstate
-            .as_ref()
-            .filter(|it| it.is_local() && is_on_disk)
-        else {
-            return Ok(());
-        };
-        let Some(behind) = self.file_set_back(place, state)? else {
-            return Ok(());
-        };
-        if self.has_file(new)? {
+    /// Fails if the old local file was deleted, as in a copy for another environment. But
+    /// Terraform's own migration empties that file too, and leaves one at the new place.
+    fn refuse_copy_without_file(
+        &self,
+        old: &Place,
+        new: &Place,
+        state: &State,
+    ) -> Result<(), Error> {
+        let is_expected = sync_of(state).is_some_and(|it| it.publishes() && it.expects_file())
+            && old.tfstate.as_ref().is_some_and(Tfstate::is_local)
+            && self.publish_setting() != Some(false);
+        if !is_expected
+            || self.has_file(old)?
+            || self.has_file(new)?
+            || !self.storage.has_records(state)?
+        {
             return Ok(());
         }
 
+        let error = Diagnostic::error(format!(
+            "{old} is missing or empty, but {} still has its records",
+            state.location()
+        ));
         let help = format!(
             "if this folder is a copy for another environment, start empty with {}; otherwise put \
              the file back, or choose a side with the old backend in the configuration",
             self.command("init -reconfigure")
         );
-        Err(Error::Failed(vec![
-            Diagnostic::error(behind.describe()).with_help(help),
-        ]))
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     fn has_file(&self, place: &Place) -> Result<bool, Error> {
@@ -205,14 +206,14 @@ impl Folder<'_> {
             return Ok(());
         }
 
-        if !self.has_file(&new)? || self.current_sync(&state)?.is_ahead() {
+        let sync = self.current_sync(&state)?;
+        if !self.has_file(&new)? || sync.is_ahead() && !sync.has_notice() {
             self.warn(&format!(
                 "{place} stays, and is out of date from now on; Terraform would offer to copy it \
                  to the new backend, so delete it once you no longer need it"
             ));
             return Ok(());
         }
-        self.forget_local_file(old);
         local_file::back_up(&self.storage, place)?;
         file.replace_on_disk(self, place, "").map(drop)
     }

@@ -3,12 +3,12 @@
 //!
 //! A server has no room for a pointer, so its root has to say whether it publishes.
 
+use super::decide::Publishing;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
 use crate::kind::folder::Folder;
 use crate::storage::RemoteStateError;
-use pravo_model::meta::Publishing;
 use pravo_model::{BucketLocation, Diagnostic, StateLocation, json};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{Durability, ObjectStore};
@@ -134,7 +134,7 @@ impl Folder<'_> {
         publishing: Publishing,
         has_changes: bool,
     ) -> Result<(), Error> {
-        let publishes = publishing == Publishing::UnderLock;
+        let publishes = publishing == Publishing::Records;
         match self.written_settings().filter(|_| backend.is_state_named) {
             Some(named) => self.point_to(backend, &named.state, publishes, has_changes),
             None => Ok(()),

@@ -3,21 +3,18 @@
 //! `publisher.rs` writes one version. If that fails and the file is out of date, Terraform's lock
 //! stays.
 
-use super::TfstateLink;
 use super::publisher::{Attempt, Publisher};
 use super::take_over::sync_of;
+use super::{Publishing, TfstateLink};
 use crate::cancel::CancelToken;
 use crate::error::Error;
 use crate::parallel;
 use crate::retry::{self, AttemptScope};
 use pravo_model::Diagnostic;
-use pravo_model::meta::Publishing;
+use pravo_model::meta::TfstateSync;
 use pravo_store::StoppedJobs;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-
-/// The time to wait for other commands that are writing a local file.
-const DISK_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl TfstateLink {
     /// Writes the file if the state publishes and the file is out of date, and releases Terraform's
@@ -56,82 +53,61 @@ impl TfstateLink {
         Err(Error::Failed(vec![error.with_help(help)]))
     }
 
-    /// Writes what an apply has finished so far. The apply keeps its share in the lock, if it has
-    /// one.
+    /// Writes what an apply has finished so far. The apply keeps its share in the lock.
     pub(super) fn publish_progress(&mut self) -> Result<(), Error> {
-        if self.share.is_none() {
-            return self.end(false, Duration::ZERO);
-        }
         self.write(&mut StoppedJobs::default())
     }
 
     /// Writes the file under Terraform's lock, and takes that lock if the command has no share in
     /// it yet. Sets `stopped` to the stopped jobs whose changes the file then includes.
     fn publish(&mut self, stopped: &mut StoppedJobs, timeout: Duration) -> Result<(), Error> {
-        if self.share.is_none() && !self.reopen_if_publishing()? {
-            return self.note_path();
-        }
-        self.folder()
-            .refuse_to_publish(&self.backend, &self.state)?;
-        if let Some(behind) = self.file_set_back()? {
-            self.folder().warn_of_local_file(&behind);
-            return Ok(());
+        if self.share.is_none() {
+            self.warn_of_lock_left()?;
+            if !self.reopen_if_publishing()? {
+                return Ok(());
+            }
         }
 
-        let timeout = match self.publishing {
-            Publishing::OnDisk => timeout.max(DISK_TIMEOUT),
-            Publishing::Off | Publishing::UnderLock => timeout,
-        };
         let cancel = CancelToken::default();
-        let published = retry::within(timeout, &cancel, AttemptScope::OneStep, |_| {
+        if self.publishing == Publishing::Notice {
+            return retry::within(timeout, &cancel, AttemptScope::OneStep, |_| {
+                self.leave_notice(&cancel)
+            });
+        }
+
+        self.folder()
+            .refuse_to_publish(&self.backend, &self.state)?;
+        retry::within(timeout, &cancel, AttemptScope::OneStep, |_| {
             let is_due =
                 self.share.is_some() || self.publisher().map_or(Ok(false), |it| it.is_due())?;
             if is_due { self.write(stopped) } else { Ok(()) }
-        });
-
-        match published {
-            Err(error) if self.give_up_default(&error)? => Ok(()),
-            other => other.and_then(|()| self.note_path()),
-        }
+        })
     }
 
-    /// Lets the state know where in git its local file belongs, which reveals a copy of the folder.
-    fn note_path(&self) -> Result<(), Error> {
+    /// Names the lock of an earlier apply, if this one ends the publishing and so leaves it.
+    fn warn_of_lock_left(&self) -> Result<(), Error> {
         let folder = self.folder();
-        let is_beside = match self.publishing {
-            Publishing::OnDisk => true,
-            Publishing::Off => !self.backend.is_state_named,
-            Publishing::UnderLock => false,
-        };
-        let place = self.place().filter(|it| it.is_local() && is_beside);
-        let path = place.and_then(|it| folder.path_in_repository(it));
-        let Some((path, sync)) = path.zip(sync_of(&self.state)) else {
-            return Ok(());
-        };
-        let is_copy = self.publishing == Publishing::Off
-            && folder
-                .copy_without_file(&self.backend, &self.state)?
-                .is_some();
-        if is_copy || sync.path_in_repository() == Some(&path) {
-            return Ok(());
+        let ends_publishing = folder.publish_setting() == Some(false)
+            && sync_of(&self.state).is_some_and(TfstateSync::publishes);
+        if let Some(place) = self.place().filter(|_| ends_publishing)
+            && let Some(list) = folder.wait(self.state.shared_lock())?
+        {
+            folder.warn_once(format!(
+                "Terraform's lock {} stays, because {place} lacks the changes of an earlier apply; \
+                 to write that file once more and release the lock, run {}",
+                list.id,
+                folder.command(&format!("force-unlock {}", list.id))
+            ));
         }
-
-        let locker = folder.storage.writer(self.state.clone())?;
-        folder.wait(locker.state().change_sync(|sync| {
-            sync.note_path(&path);
-            true
-        }))?;
         Ok(())
     }
 
     /// Reads the sync record again for a command without the lock, since it may have changed that
     /// record itself. Returns false if the state does not publish.
     fn reopen_if_publishing(&mut self) -> Result<bool, Error> {
-        // Only on a disk does a command that publishes begin its changes without the lock.
-        let may_publish = self
-            .place()
-            .is_some_and(|it| !self.is_ahead || it.is_local());
-        if !may_publish || self.folder().publish_setting() == Some(false) {
+        // A command that has something to publish takes the lock before its first change.
+        if self.place().is_none() || self.is_ahead || self.folder().publish_setting() == Some(false)
+        {
             return Ok(false);
         }
 
@@ -148,7 +124,8 @@ impl TfstateLink {
         };
 
         stopped.clone_from(&share.stopped);
-        publisher.run(&share.own, stopped.running > 1, prepared)
+        let written = publisher.run(&share.own, stopped.running > 1, prepared);
+        written.map_err(|it| self.folder().advise_on_denial(it))
     }
 
     /// Takes or renews the share. A job that has been alone in a bucket makes the first reads for
@@ -174,13 +151,12 @@ impl TfstateLink {
         renewed.map(|()| prepared)
     }
 
-    fn publisher(&self) -> Option<Publisher<'_>> {
+    pub(super) fn publisher(&self) -> Option<Publisher<'_>> {
         Some(Publisher {
             folder: self.folder(),
             backend: &self.backend,
             place: self.place()?,
             state: &self.state,
-            publishing: self.publishing,
             has_backup: &self.has_backup,
         })
     }

@@ -20,10 +20,11 @@
 //! - A version counts as complete only if no apply ran while its records were read. pravo imports
 //!   Terraform's later changes only if they are based on a complete version.
 
-use super::compare::{is_known, missing};
+use super::compare::is_known;
 use super::contents::lead_of_pulls;
 use super::decide::{self, PresentFile, Replacement};
 use super::digest::DigestItem;
+use super::lost_records::is_resource;
 use super::stored_file::{Reading, StoredFile, last_seen_in_bucket};
 use super::take_over::{last_version, sync_of};
 use super::{ExportContents, pulled_version};
@@ -34,9 +35,9 @@ use crate::kind::folder::Folder;
 use crate::parallel;
 use crate::tfstate::{has_same_contents, is_encrypted, version_of};
 use pravo_model::hash::sha256_hex;
-use pravo_model::meta::{Confirmation, Publishing, TfstateSync};
+use pravo_model::meta::{Confirmation, TfstateSync};
 use pravo_model::terraform::{LockInfo, TfstateVersion};
-use pravo_model::{Diagnostic, StateLocation, TransactionId, json};
+use pravo_model::{StateLocation, TransactionId, json};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{State, Version};
 use serde_json::Value;
@@ -44,7 +45,7 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// The maximum number of attempts while other jobs write the file too.
-const MAX_ATTEMPTS: usize = 100;
+pub(super) const MAX_ATTEMPTS: usize = 100;
 
 /// The time for which a job waits for the write of another, which may have been killed. A large
 /// file takes longer, so it grows by a second for each so many bytes.
@@ -60,7 +61,6 @@ pub(super) struct Publisher<'a> {
     pub(super) backend: &'a Backend,
     pub(super) place: &'a Tfstate,
     pub(super) state: &'a State,
-    pub(super) publishing: Publishing,
     pub(super) has_backup: &'a Cell<bool>,
 }
 
@@ -84,10 +84,6 @@ impl Publisher<'_> {
     /// stopped job.
     pub(super) fn is_due(&self) -> Result<bool, Error> {
         let context = &*self.folder;
-        let is_ahead = sync_of(self.state).is_some_and(TfstateSync::is_ahead);
-        if is_ahead && self.publishing == Publishing::OnDisk {
-            return Ok(true);
-        }
         if context.wait(self.state.shared_lock())?.is_some() {
             let stopped = context.wait(context.locker(self.state.clone()).stopped_jobs())?;
             return Ok(!(takes_turns(self.place) && stopped.running > 0));
@@ -106,8 +102,11 @@ impl Publisher<'_> {
         };
 
         let pulled = pulled_version(context, &current.state)?;
-        let mut file =
-            ExportContents::read(context, &current.state, pulled.clone())?.json(context)?;
+        let contents = ExportContents::read(context, &current.state, pulled.clone())?;
+        self.folder
+            .refuse_lost_records(self.backend, &current.state, contents.records.iter())?;
+
+        let mut file = contents.json(context)?;
         let text = self.text_at(&mut file, pulled.serial);
         let is_equal_import = || {
             !sync.has_written()
@@ -259,23 +258,29 @@ impl Publisher<'_> {
                 is_known: is_known(place, text, &version.sha256, sync),
             });
 
-        let problem = match decide::replacement(present, sync) {
-            Replacement::Needless => return Ok(false),
-            Replacement::Safe => return Ok(true),
-            Replacement::Missing => missing(place, &folder.command_hints()),
-            Replacement::OfImport | Replacement::Conflict if text.is_some_and(is_encrypted) => {
-                Diagnostic::error(format!(
-                    "{place} is encrypted, and pravo writes no encrypted file"
-                ))
+        match decide::replacement(present, sync) {
+            Replacement::Needless => Ok(false),
+            Replacement::Safe => Ok(true),
+            Replacement::Missing => {
+                Err(Error::Failed(vec![folder.missing_file(place, self.state)]))
             }
-            Replacement::OfImport => return Ok(true),
-            Replacement::Conflict => Diagnostic::error(format!(
-                "{place} has changes that pravo has not read; choose a side with {} or \
-                 -prefer=pravo",
-                folder.command("state import-tfstate -prefer=tfstate")
-            )),
-        };
-        Err(Error::Failed(vec![problem]))
+            Replacement::OfImport | Replacement::Conflict if text.is_some_and(is_encrypted) => {
+                Err(Error::failed(format!(
+                    "{place} is encrypted, and pravo writes no encrypted file"
+                )))
+            }
+            Replacement::OfImport => Ok(true),
+            Replacement::Conflict => Err(self.unread_changes()),
+        }
+    }
+
+    /// Returns the error for a file that pravo has neither imported nor written.
+    pub(super) fn unread_changes(&self) -> Error {
+        Error::failed(format!(
+            "{} has changes that pravo has not read; choose a side with {} or -prefer=pravo",
+            self.place,
+            self.folder.command("state import-tfstate -prefer=tfstate")
+        ))
     }
 
     /// Steps 2 to 5. Returns false if the attempt has to be repeated: another job has written or
@@ -322,10 +327,14 @@ impl Publisher<'_> {
         let read_at = TransactionId::make(&*context.clock());
         let is_idle = context.storage.running_apply(&locker)?.is_none();
         let lineage = pulled.lineage.clone();
-        let mut file = ExportContents::read(context, state, pulled)?.json(context)?;
+        let contents = ExportContents::read(context, state, pulled)?;
+        let resources = contents.records.iter().filter(|it| is_resource(it)).count();
+        let mut file = contents.json(context)?;
+        drop(contents);
         let confirmation = Confirmation {
             begun: serial,
             idle_at: is_idle.then_some(&read_at),
+            resources,
             is_in_each_checkout: self.is_in_each_checkout(),
         };
 
@@ -337,7 +346,6 @@ impl Publisher<'_> {
         if let Some(old) = old.as_ref().filter(is_last)
             && sha256_hex(self.text_at(&mut file, old.serial).as_bytes()) == old.sha256
         {
-            self.note_local_file(state, old);
             let is_confirmed = change_sync(&mut |sync| sync.confirm(old, confirmation))?;
             return self.update_digest(None).map(|()| is_confirmed);
         }
@@ -377,7 +385,6 @@ impl Publisher<'_> {
         {
             return Ok(false);
         }
-        self.note_local_file(state, &new);
         let is_confirmed = change_sync(&mut |sync| sync.confirm(&new, confirmation))?;
         self.update_digest(Some(&text)).map(|()| is_confirmed)
     }
@@ -391,15 +398,9 @@ impl Publisher<'_> {
         }
     }
 
-    fn note_local_file(&self, state: &State, version: &TfstateVersion) {
-        if self.publishing == Publishing::OnDisk {
-            self.folder.note_local_file(self.place, state, version);
-        }
-    }
-
     /// Gives DynamoDB the digest of the file. `written` is its text, if this job has just written
     /// it.
-    fn update_digest(&self, written: Option<&str>) -> Result<(), Error> {
+    pub(super) fn update_digest(&self, written: Option<&str>) -> Result<(), Error> {
         let Some(item) = DigestItem::of(&self.folder, self.place)? else {
             return Ok(());
         };
@@ -407,11 +408,9 @@ impl Publisher<'_> {
         item.update(written.zip(seen.map(|it| Version::new(&it.tag))))
     }
 
-    /// Returns true if checkouts share the state, and each has a file of its own. Without the
-    /// setting, a pipeline may keep only pravo's state, and so bring an old file or none.
-    fn is_in_each_checkout(&self) -> bool {
+    /// Returns true if checkouts share the state, and each has a file of its own.
+    pub(super) fn is_in_each_checkout(&self) -> bool {
         let named = self.folder.written_settings().map(|it| &it.state);
         self.place.is_local() && matches!(named, Some(StateLocation::Bucket(_)))
-            || self.publishing == Publishing::OnDisk
     }
 }

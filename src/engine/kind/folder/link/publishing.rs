@@ -3,39 +3,67 @@
 //! `publish_tfstate` decides. Without it the state does, because a branch may be older than the
 //! setting. A new state publishes unless it is encrypted or does not lie beside its file.
 
-use super::decide;
+use super::decide::{self, Publishing, PublishingFacts};
 use super::take_over::{name_of, sync_of};
 use crate::backend::server::lacks_lock;
 use crate::error::Error;
 use crate::kind::folder::Folder;
+use crate::kind::{StateAccess, StateStatus};
+use pravo_actors::codes;
 use pravo_model::StateLocation;
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
+use pravo_spec::Settings;
 use pravo_spec::terraform::Backend;
 use pravo_store::State;
 
 impl Folder<'_> {
     /// Returns how the folder publishes a state.
     pub(crate) fn publishing(&self, backend: &Backend, state: &State) -> Publishing {
-        let default = self.default_publishing(backend);
-        let may_publish = || self.refuse_to_publish(backend, state).is_ok();
-        decide::publishing(self.publish_setting(), default, sync_of(state), may_publish)
+        decide::publishing(self.publishing_facts(backend, state))
     }
 
-    /// Returns how a state that is new at this place publishes.
-    pub(super) fn initial_publishing(&self, backend: &Backend, state: &State) -> Publishing {
-        match self.refuse_to_publish(backend, state) {
-            Ok(()) => self.default_publishing(backend),
-            Err(_) => Publishing::Off,
+    /// Returns true if a state that is new at this place publishes its records unasked.
+    pub(super) fn publishes_when_new(&self, backend: &Backend, state: &State) -> bool {
+        let facts = PublishingFacts {
+            remembered: None,
+            ..self.publishing_facts(backend, state)
+        };
+        facts.setting.is_none() && decide::publishing(facts) == Publishing::Records
+    }
+
+    fn publishing_facts(&self, backend: &Backend, state: &State) -> PublishingFacts {
+        let place = backend.place.tfstate.as_ref();
+        let is_local = place.is_some_and(|it| it.is_local());
+
+        // Checkouts that share a named state do not share their local files.
+        let has_left_file =
+            |sync: &TfstateSync| sync.publishes_by_default() && is_local && backend.is_state_named;
+        let sync = sync_of(state).filter(|it| it.is_claimed());
+
+        PublishingFacts {
+            setting: self.publish_setting(),
+            remembered: sync.map(|it| it.publishes() && !has_left_file(it)),
+            is_beside_file: !backend.is_state_named && place.is_some_and(|it| it.server.is_none()),
+            is_sealed: state.is_sealed(),
+            is_writable: place.is_some() && !lacks_lock(&self.storage, backend),
+            // Whatever loads the folder reports a wrong block.
+            has_secrets: self.storage.wants_seal() || self.has_encryption(backend).unwrap_or(true),
         }
     }
 
-    /// Returns the part of that answer for which the state does not count.
-    fn default_publishing(&self, backend: &Backend) -> Publishing {
-        match &backend.place.tfstate {
-            _ if backend.is_state_named || self.publish_setting().is_some() => Publishing::Off,
-            Some(place) if place.is_local() => Publishing::OnDisk,
-            Some(place) if place.bucket.is_some() => Publishing::UnderLock,
-            _ => Publishing::Off,
+    /// Adds the advice for a job that may not take Terraform's lock, or write its file.
+    pub(super) fn advise_on_denial(&self, error: Error) -> Error {
+        let is_denial = error.has_code(codes::ACCESS_DENIED);
+        match error {
+            Error::Failed(mut errors) if is_denial => {
+                errors[0].add_help(format!(
+                    "give this job Terraform's rights to the file and its lock; if Terraform is \
+                     no longer used here, set publish_tfstate = false in {}",
+                    self.settings_file()
+                ));
+                Error::Failed(errors)
+            }
+            other => other,
         }
     }
 
@@ -63,12 +91,12 @@ impl Folder<'_> {
             self.warn_once(match (has_file, publishing) {
                 (true, _) => format!(
                     "this apply migrates {file} into {location}; the file {}",
-                    outcome_of(publishing)
+                    publishing.outcome()
                 ),
-                (false, Publishing::Off) => {
+                (false, Publishing::Off | Publishing::Notice) => {
                     format!("this apply keeps its records in {location}, and does not write {file}")
                 }
-                (false, _) => {
+                (false, Publishing::Records) => {
                     format!("this apply keeps its records in {location}, and also writes {file}")
                 }
             });
@@ -90,19 +118,6 @@ impl Folder<'_> {
             ),
             Err(_) => String::new(),
         };
-        self.warn_of_file(backend, &or_publish);
-    }
-
-    /// Warns that the state gives up publishing, because its first apply was denied.
-    pub(super) fn warn_of_denied_file(&self, backend: &Backend) {
-        let or_publish = format!(
-            ", or allow pravo to lock and write it, and keep it current with publish_tfstate in {}",
-            self.settings_file()
-        );
-        self.warn_of_file(backend, &or_publish);
-    }
-
-    fn warn_of_file(&self, backend: &Backend, or_publish: &str) {
         self.warn_once(format!(
             "{} is out of date from now on, also for any terraform_remote_state that reads it; \
              before you use Terraform here again, run {}{or_publish}",
@@ -111,34 +126,42 @@ impl Folder<'_> {
         ));
     }
 
-    /// Says that sealing a state ends its publishing. Fails if it would then never get the changes
-    /// by which Terraform's file is ahead.
+    /// Says what a seal makes of Terraform's file. Fails if the state would then never get the
+    /// changes of that file.
     pub(crate) fn check_before_seal(
         &self,
+        settings: &Settings,
         state: &State,
-        is_file_ahead: bool,
     ) -> Result<(), Error> {
+        let Some(backend) = settings.backend.as_ref().filter(|_| !state.is_sealed()) else {
+            return Ok(());
+        };
+
         let apply = self.command("apply");
-        if is_file_ahead && sync_of(state).is_some() {
-            return Err(Error::failed(format!(
-                "Terraform's file has changes that pravo's state lacks; run {apply} first, with \
-                 PRAVO_ALLOW_CLEAR_STATE=1"
-            )));
-        }
-        if is_file_ahead {
-            self.warn(&format!(
+        match self.status_of(backend, settings, state, StateAccess::Show, false) {
+            Ok(StateStatus::Absent) => {}
+            Ok(StateStatus::Current) => self.warn_of_notice(backend, state),
+            Ok(StateStatus::OnlyTfstate(_)) => self.warn(&format!(
                 "the resources are still only in Terraform's file; keep it until {apply} has \
                  migrated them"
-            ));
+            )),
+            Ok(StateStatus::FileAhead(_)) => {
+                return Err(Error::failed(format!(
+                    "Terraform's file has changes that pravo's state lacks; run {apply} first, \
+                     with PRAVO_ALLOW_CLEAR_STATE=1"
+                )));
+            }
+            Ok(StateStatus::FileBehind(behind)) => return Err(Error::Failed(vec![behind.error])),
+            Ok(StateStatus::Conflict(errors)) => return Err(Error::Failed(errors)),
+
+            // The pulled copy of an encrypted file is imported only into a sealed state.
+            Err(error) if sync_of(state).is_none() => self.warn_of_errors(
+                "Terraform's file can't be read, so keep it until its resources are migrated",
+                error.diagnostics(),
+            ),
+            Err(error) => return Err(error),
         }
 
-        if sync_of(state).is_some_and(TfstateSync::has_begun_to_publish) {
-            self.warn(
-                "a seal ends the publishing of this state, so Terraform and the readers of its \
-                 file will not see later applies; delete that file, which keeps those secrets in \
-                 the clear, with its backup and its old versions",
-            );
-        }
         if self.asks_to_publish() {
             self.warn(&format!(
                 "a sealed state can't be published; take publish_tfstate out of {}, or no apply \
@@ -147,6 +170,21 @@ impl Folder<'_> {
             ));
         }
         Ok(())
+    }
+
+    fn warn_of_notice(&self, backend: &Backend, state: &State) {
+        let sealed = PublishingFacts {
+            is_sealed: true,
+            ..self.publishing_facts(backend, state)
+        };
+        if decide::publishing(sealed) == Publishing::Notice {
+            self.warn(&format!(
+                "a seal replaces {} by a notice, so Terraform and its readers can't use this state \
+                 any more; delete the old versions and copies of that file, which have its secrets \
+                 in the clear",
+                name_of(backend)
+            ));
+        }
     }
 
     /// Returns true if a state is sealed, or is meant to be.
@@ -174,13 +212,5 @@ impl Folder<'_> {
             "publish_tfstate is set, but {obstacle}; take the setting out of {}",
             self.settings_file()
         )))
-    }
-}
-
-/// Completes the sentence "the file".
-pub(super) fn outcome_of(publishing: Publishing) -> &'static str {
-    match publishing {
-        Publishing::Off => "stays as it is",
-        Publishing::UnderLock | Publishing::OnDisk => "is kept up to date",
     }
 }

@@ -1,11 +1,12 @@
 //! Checks what a workspace on a server holds besides the state file.
 
+use super::decide::Publishing;
 use crate::backend::server::{failure, is_of_copy, on_server, workspace};
 use crate::error::Error;
 use crate::kind::folder::Folder;
 use pravo_install::states::Workspace;
 use pravo_model::Diagnostic;
-use pravo_model::meta::{Publishing, TfstateSync};
+use pravo_model::meta::TfstateSync;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Tfstate};
 
@@ -106,7 +107,7 @@ impl Folder<'_> {
         publishing: Publishing,
         sync: &TfstateSync,
     ) -> Result<(), Error> {
-        match self.checked_workspace(backend, publishing == Publishing::UnderLock, sync)? {
+        match self.checked_workspace(backend, publishing == Publishing::Records, sync)? {
             Some((place, workspace)) if workspace.status().execution_mode != LOCAL => {
                 Err(Error::failed(format!(
                     "{place} has the execution mode {:?}, so the server would go on applying; set \

@@ -6,11 +6,11 @@
 //! Terraform takes that directory for a workspace. So a state that publishes, which its file
 //! protects, stays out of it.
 
+use super::decide::Publishing;
 use crate::context::Context;
 use crate::invocation::write;
 use crate::kind::folder::Folder;
 use pravo_model::StateLocation;
-use pravo_model::meta::Publishing;
 use pravo_spec::terraform::{Backend, SHELTER};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::os::unix::fs::symlink;
@@ -37,7 +37,7 @@ impl Folder<'_> {
         };
 
         let (inside, outside) = (self.root.join(&usual), self.root.join(&sheltered));
-        if publishing != Publishing::Off {
+        if publishing == Publishing::Records {
             if let Err(error) = move_back(self, &inside, &outside) {
                 tracing::warn!(%error, "{} stays in its shelter", usual.display());
             }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::tfstate::TfstateContents;
-use Publishing::{Off, OnDisk, UnderLock};
+use Publishing::{Notice, Off, Records};
 use pravo_model::TransactionId;
 use pravo_model::meta::Confirmation;
 use serde_json::json;
@@ -16,16 +16,16 @@ fn version(name: &str, serial: u64) -> TfstateVersion {
     }
 }
 
-fn claimed(default: Publishing) -> TfstateSync {
+fn claimed() -> TfstateSync {
     let mut sync = TfstateSync::default();
-    sync.claim("default", "place".to_owned(), default);
+    sync.claim("default", "place".to_owned(), true);
     sync
 }
 
 fn imported() -> TfstateSync {
-    let mut sync = claimed(UnderLock);
+    let mut sync = claimed();
     sync.begin_import(None);
-    sync.finish_import(&version("theirs", 5), &TransactionId::unknown(), false);
+    sync.finish_import(&version("theirs", 5), &TransactionId::unknown(), 0, false);
     sync
 }
 
@@ -45,6 +45,7 @@ fn published() -> TfstateSync {
         Confirmation {
             begun,
             idle_at: Some(&TransactionId::unknown()),
+            resources: 0,
             is_in_each_checkout: false,
         },
     );
@@ -53,46 +54,31 @@ fn published() -> TfstateSync {
 
 #[test]
 fn the_setting_decides_on_publishing_and_else_the_state() {
-    // The setting, the default of the place, the default when the state began, may it publish.
-    for (setting, default, began, may, expected) in [
-        (Some(true), Off, Some(Off), true, UnderLock),
-        (Some(true), OnDisk, Some(OnDisk), false, UnderLock),
-        (Some(false), UnderLock, Some(UnderLock), true, Off),
-        (None, OnDisk, None, true, OnDisk),
-        (None, UnderLock, None, true, UnderLock),
-        (None, UnderLock, None, false, Off),
-        (None, OnDisk, Some(OnDisk), true, OnDisk),
-        (None, OnDisk, Some(Off), true, Off),
-        (None, Off, Some(UnderLock), true, UnderLock),
-        (None, Off, Some(OnDisk), true, Off),
-        (None, UnderLock, Some(UnderLock), false, Off),
+    for (setting, remembered, traits, expected) in [
+        (Some(true), Some(false), "", Records),
+        (Some(false), Some(true), "beside", Off),
+        (None, None, "beside", Records),
+        (None, None, "", Off),
+        (None, None, "beside secrets", Off),
+        (None, Some(false), "beside", Off),
+        (None, Some(true), "", Records),
+        (None, Some(true), "unwritable", Off),
+        (None, None, "beside sealed", Notice),
+        (None, Some(false), "beside sealed", Notice),
+        (None, Some(false), "sealed", Off),
+        (None, Some(true), "sealed", Notice),
+        (None, Some(true), "sealed unwritable", Off),
+        (Some(false), Some(true), "beside sealed", Off),
     ] {
-        let sync = began.map(claimed);
-        let found = publishing(setting, default, sync.as_ref(), || may);
-        assert_eq!(found, expected, "{setting:?} {default:?} {began:?} {may}");
-    }
-}
-
-#[test]
-fn a_local_file_is_set_back_only_where_a_newer_one_has_been() {
-    for (serial, seen_here, has_other_path, expected) in [
-        (Some(9), None, false, Age::Current),
-        (Some(9), Some(4), false, Age::Current),
-        (Some(9), None, true, Age::Current),
-        (Some(4), None, false, Age::NeverUpdated),
-        (Some(4), Some(4), true, Age::NeverUpdated),
-        (None, None, false, Age::NeverUpdated),
-        (None, None, true, Age::SetBack),
-        (Some(4), Some(9), false, Age::SetBack),
-        (None, Some(4), false, Age::SetBack),
-    ] {
-        let file = LocalFile {
-            serial,
-            seen_here,
-            newest: 9,
-            has_other_path,
+        let facts = PublishingFacts {
+            setting,
+            remembered,
+            is_beside_file: traits.contains("beside"),
+            is_sealed: traits.contains("sealed"),
+            is_writable: !traits.contains("unwritable"),
+            has_secrets: traits.contains("secrets"),
         };
-        assert_eq!(age(file), expected, "{file:?}");
+        assert_eq!(publishing(facts), expected, "{facts:?}");
     }
 }
 
@@ -101,9 +87,9 @@ fn only_a_file_that_pravo_has_read_is_replaced() {
     use Replacement::{Conflict, Missing, Needless, OfImport, Safe};
 
     let rows = [
-        (claimed(UnderLock), None, Needless),
-        (ahead(claimed(UnderLock)), None, Safe),
-        (ahead(claimed(UnderLock)), Some(("other", 1)), Conflict),
+        (claimed(), None, Needless),
+        (ahead(claimed()), None, Safe),
+        (ahead(claimed()), Some(("other", 1)), Conflict),
         (imported(), None, Missing),
         (imported(), Some(("theirs", 5)), Needless),
         (imported(), Some(("other", 6)), Needless),
@@ -124,15 +110,6 @@ fn only_a_file_that_pravo_has_read_is_replaced() {
             is_known: sync.knows(&version.sha256),
         });
         assert_eq!(replacement(present, &sync), expected, "row {row}");
-    }
-}
-
-#[test]
-fn a_state_that_has_published_stays_off_trial_after_an_import() {
-    for (mut sync, is_on_trial) in [(ahead(imported()), true), (published(), false)] {
-        sync.begin_import(None);
-        sync.begin_import(None);
-        assert_eq!(sync.stop_publishing(), is_on_trial);
     }
 }
 
