@@ -1,14 +1,15 @@
 //! Finds and installs the modules that are not local.
 //!
 //! They lie where Terraform puts them, in `.terraform/modules`, because `path.module` stands in
-//! states. A copy that is there is used. `pravo.modules.lock` pins each call. Its hash is checked
-//! only after a download, since modules write into their own directories.
+//! states. A copy that is there is used. `pravo.modules.lock` pins calls as `pin.rs` says. Its
+//! hash is checked only after a download, since modules write into their own directories.
 
 mod bucket;
 mod checksum;
 pub mod cue;
 mod download;
 mod git;
+mod pin;
 mod resolve;
 mod source;
 mod tree;
@@ -16,9 +17,13 @@ mod unpack;
 mod version;
 
 pub use bucket::{Buckets, Receiver};
+pub use pin::VersionChoice;
 
 use crate::error::InstallError;
 use crate::{Event, Installer};
+use download::WantedPackage;
+use git::CheckedOut;
+use pin::Pin;
 use pravo_model::CommandHints;
 use pravo_model::InputFiles;
 use serde::de::DeserializeOwned;
@@ -52,13 +57,21 @@ pub struct Modules {
     root: PathBuf,
     /// The directory of the copies, from the root.
     directory: String,
+    choice: VersionChoice,
     manifest: Manifest,
     /// The lock file, by the keys of the calls. The pins of CUE modules are only carried along.
     lock: BTreeMap<String, Pin>,
     /// The calls that this command has installed or found.
     used: BTreeSet<String>,
-    /// The packages that this command has downloaded, each with the key of its first call.
-    downloaded: Vec<(Package, String)>,
+    downloaded: Vec<Downloaded>,
+}
+
+/// A package that this command has downloaded.
+struct Downloaded {
+    package: Package,
+    /// The key of its first call.
+    key: String,
+    checked_out: Option<CheckedOut>,
 }
 
 /// The content of Terraform's `modules.json`.
@@ -79,24 +92,12 @@ struct Installed {
     /// The hash of the copy when pravo downloaded it. Terraform ignores it.
     #[serde(skip_serializing_if = "Option::is_none")]
     hash: Option<String>,
-    /// The digest of the source, with the parameters that are masked in `source`.
+    /// The digest of the parameters that `source` leaves out.
     #[serde(skip_serializing_if = "Option::is_none")]
     digest: Option<String>,
-}
-
-/// An entry of the lock file. That of a copy which Terraform installed has neither commit nor hash.
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Pin {
-    source: String,
-    /// The digest of the source, if `source` leaves out a parameter that may be a secret.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    source_digest: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    commit: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    hash: Option<String>,
+    /// True if pravo has downloaded it as an exact version or a tag.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_fixed: bool,
 }
 
 /// A call whose arguments are parsed.
@@ -115,6 +116,7 @@ impl Modules {
         files: &InputFiles,
         root: &Path,
         data_directory: &str,
+        choice: VersionChoice,
     ) -> Result<Self, InstallError> {
         let directory = format!("{data_directory}/modules");
         Ok(Self {
@@ -122,6 +124,7 @@ impl Modules {
             lock: read_json(files, &root.join(LOCK_FILE))?,
             root: root.to_owned(),
             directory,
+            choice,
             used: BTreeSet::new(),
             downloaded: Vec::new(),
         })
@@ -163,7 +166,7 @@ impl Modules {
 
     /// Returns true if a module of the root comes from a registry. Only those have versions.
     pub fn use_a_registry(&self) -> bool {
-        self.lock.values().any(|pin| pin.version.is_some())
+        self.manifest.modules.iter().any(|it| it.version.is_some())
     }
 
     /// Like [`Modules::install`], with another registry for an address without a host.
@@ -183,33 +186,21 @@ impl Modules {
         };
         let upgrades = installer.options.upgrade;
         let locked = self.pin_for(&request).filter(|_| !upgrades).cloned();
-        let mut pin = locked.unwrap_or_else(|| Pin {
-            source: request.source.to_string(),
-            ..Pin::default()
-        });
-
-        // A copy without a digest may come from another source, so it is downloaded again.
-        let is_masked = request.source.has_masked_parameters();
-        pin.source_digest = is_masked.then(|| request.source.digest());
-        let is_proven = |copy: &&Installed| !is_masked || copy.source_digest().is_some();
-
-        let directory = match self
-            .copy_for(&request)
-            .filter(|it| !upgrades && is_proven(it))
-        {
-            Some(copy) => {
-                pin.version.clone_from(&copy.version);
-                pin.hash = pin.hash.or(copy.hash.clone());
-                copy.dir.clone()
-            }
+        let (directory, pin) = match self.copy_for(&request).filter(|_| !upgrades) {
+            Some(copy) => (copy.dir.clone(), self.pin_of_copy(&request, copy, locked)),
             None => self
-                .download(installer, &request, &mut pin)
+                .download(installer, &request, locked)
                 .map_err(|problem| problem.in_package(&request.source))?,
         };
 
-        self.used.insert(request.key.to_owned());
-        if self.lock.insert(request.key.to_owned(), pin.clone()) != Some(pin) {
-            write_json(&self.root.join(LOCK_FILE), &self.lock)?;
+        let key = request.key.to_owned();
+        let before = match &pin {
+            Some(pin) => self.lock.insert(key.clone(), pin.clone()),
+            None => self.lock.remove(&key),
+        };
+        self.used.insert(key);
+        if before != pin {
+            self.save_lock()?;
         }
         Ok(directory)
     }
@@ -225,16 +216,22 @@ impl Modules {
         if self.lock.len() == before {
             return Ok(());
         }
-        write_json(&self.root.join(LOCK_FILE), &self.lock)
+        self.save_lock()
     }
 
-    /// Returns the entry of the lock file, unless the call has been edited so that it no longer
-    /// fits.
+    /// Writes the lock file, or removes one that has no entry left.
+    fn save_lock(&self) -> Result<(), InstallError> {
+        let path = self.root.join(LOCK_FILE);
+        if !self.lock.is_empty() {
+            return write_json(&path, &self.lock);
+        }
+        fs::remove_file(&path)
+            .map_err(|error| InstallError::io(format!("cannot remove {}", path.display()), error))
+    }
+
     fn pin_for(&self, request: &Request<'_>) -> Option<&Pin> {
-        self.lock
-            .get(request.key)
-            .filter(|pin| request.accepts(&pin.source, pin.version.as_deref()))
-            .filter(|pin| request.has_digest(&pin.source_digest))
+        let pin = self.lock.get(request.key);
+        pin.filter(|it| it.is_for(request, self.choice))
     }
 
     fn copy_for(&self, request: &Request<'_>) -> Option<&Installed> {
@@ -247,19 +244,44 @@ impl Modules {
             .pin_for(request)
             .is_none_or(|pin| pin.version == copy.version && agree(&pin.hash, &copy.hash));
         let fits = is_as_locked
-            && request.accepts(&copy.source, copy.version.as_deref())
-            && request.has_digest(&copy.source_digest());
+            && request
+                .source
+                .is_recorded_as(&copy.source, copy.digest.as_deref())
+            && request.allows(copy.version.as_deref());
         (fits && self.root.join(&copy.dir).is_dir()).then_some(copy)
     }
 
-    /// Downloads a module beside its place, checks it, and only then moves it there. Completes the
-    /// pin.
+    /// Returns the entry of the lock file for a copy that stays, if it needs one.
+    fn pin_of_copy(
+        &self,
+        request: &Request<'_>,
+        copy: &Installed,
+        locked: Option<Pin>,
+    ) -> Option<Pin> {
+        // Only a download shows if the ref of Terraform's copy is a tag.
+        let is_fixed = copy.is_fixed || request.constraint.is_exact() && locked.is_some();
+        if self.choice == VersionChoice::Newest && !is_fixed {
+            return locked;
+        }
+
+        let locked = locked.unwrap_or_default();
+        Some(Pin {
+            source: request.source.digest(),
+            source_digest: None,
+            version: copy.version.clone(),
+            commit: locked.commit,
+            hash: locked.hash.or(copy.hash.clone()),
+        })
+    }
+
+    /// Downloads a module beside its place, checks it, and only then moves it there. Returns its
+    /// directory, and its entry of the lock file if it needs one.
     fn download(
         &mut self,
         installer: &Installer<'_>,
         request: &Request<'_>,
-        pin: &mut Pin,
-    ) -> Result<String, InstallError> {
+        locked: Option<Pin>,
+    ) -> Result<(String, Option<Pin>), InstallError> {
         let all = self.root.join(&self.directory);
         let failed = |error: std::io::Error| {
             InstallError::io(format!("cannot write into {}", all.display()), error)
@@ -268,19 +290,30 @@ impl Modules {
         let temporary = tempfile::tempdir_in(&all).map_err(failed)?;
         let new = temporary.path().join("new");
 
-        let resolved = resolve::resolve(installer, request, &mut pin.version)?;
+        let locked = locked.unwrap_or_default();
+        let mut version = locked.version.clone();
+        let resolved = resolve::resolve(installer, request, &mut version)?;
         let source = &resolved.source;
-        let mut earlier = self
-            .downloaded
-            .iter()
-            .filter(|(package, _)| *package == source.package);
-        match earlier.find(|(_, key)| pin.commit.is_none() || pin.commit == self.lock[key].commit) {
-            Some((_, key)) => {
-                tree::copy(&all.join(key), &new).map_err(failed)?;
-                pin.commit.clone_from(&self.lock[key].commit);
+        let wanted = WantedPackage {
+            source: &request.source.to_string(),
+            version: version.as_deref(),
+            commit: locked
+                .commit
+                .as_deref()
+                .filter(|_| self.choice == VersionChoice::Locked),
+        };
+
+        let is_wanted = |it: &&Downloaded| {
+            let commit = it.checked_out.as_ref().map(|it| it.commit.as_str());
+            it.package == source.package && (wanted.commit.is_none() || wanted.commit == commit)
+        };
+        let checked_out = match self.downloaded.iter().find(is_wanted) {
+            Some(earlier) => {
+                tree::copy(&all.join(&earlier.key), &new).map_err(failed)?;
+                earlier.checked_out.clone()
             }
-            None => pin.commit = download::fetch(installer, &resolved, pin, &new)?,
-        }
+            None => download::fetch(installer, &resolved, &wanted, &new)?,
+        };
 
         let cut = tree::cut_stray_links(&new).map_err(failed)?;
         if !cut.is_empty() {
@@ -291,14 +324,19 @@ impl Modules {
             )));
         }
 
+        let is_tag = matches!(request.source.package, Package::Git(_))
+            && checked_out.as_ref().is_some_and(|it| it.is_tag);
+        let is_fixed = is_tag || request.constraint.is_exact();
+        let is_pinned = is_fixed || self.choice == VersionChoice::Locked;
+
+        // A tag that has become a branch has moved too.
         let hash = Some(tree::checked_hash(&new)?);
-        if !agree(&pin.hash, &hash) {
+        if (is_pinned || !locked.has_text()) && !agree(&locked.hash, &hash) {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
                 "its files differ from those",
                 &installer.options.plugins.command_hints,
             )));
         }
-        pin.hash = hash;
         let inner =
             tree::subdirectory(&new, &source.subdirectory).map_err(InstallError::NotFound)?;
         let dir = format!("{}/{}{inner}", self.directory, request.key);
@@ -313,17 +351,28 @@ impl Modules {
         fs::rename(&new, &place).map_err(failed)?;
         self.manifest.modules.push(Installed {
             key: request.key.to_owned(),
-            source: pin.source.clone(),
-            version: pin.version.clone(),
+            source: request.source.to_string(),
+            version: version.clone(),
             dir: dir.clone(),
-            hash: pin.hash.clone(),
-            digest: Some(request.source.digest()),
+            hash: hash.clone(),
+            digest: Some(request.source.digest_of_hidden()),
+            is_fixed,
         });
         write_json(&all.join("modules.json"), &self.manifest)?;
 
-        self.downloaded
-            .push((resolved.source.package, request.key.to_owned()));
-        Ok(dir)
+        let pin = Pin {
+            source: request.source.digest(),
+            source_digest: None,
+            version,
+            commit: checked_out.as_ref().map(|it| it.commit.clone()),
+            hash,
+        };
+        self.downloaded.push(Downloaded {
+            package: resolved.source.package,
+            key: request.key.to_owned(),
+            checked_out,
+        });
+        Ok((dir, is_pinned.then_some(pin)))
     }
 }
 
@@ -345,26 +394,10 @@ impl<'a> Request<'a> {
         })
     }
 
-    fn accepts(&self, source: &str, version: Option<&str>) -> bool {
-        let is_allowed = |text| Version::parse(text).is_some_and(|it| self.constraint.allows(&it));
-        Source::parse(source).is_ok_and(|it| it.is_same(&self.source))
-            && version.is_none_or(is_allowed)
-    }
-
-    /// Returns true unless a digest shows that a masked parameter of the source was edited.
-    fn has_digest(&self, digest: &Option<String>) -> bool {
-        digest.is_none() || *digest == Some(self.source.digest())
-    }
-}
-
-impl Installed {
-    /// Returns the digest of its source, if that can be known. Terraform notes the whole source,
-    /// and earlier releases of pravo noted only what they showed of it.
-    fn source_digest(&self) -> Option<String> {
-        let whole = Source::parse(&self.source)
-            .ok()
-            .filter(|_| self.hash.is_none());
-        self.digest.clone().or(whole.as_ref().map(Source::digest))
+    /// Returns false for a version that the call does not allow.
+    fn allows(&self, version: Option<&str>) -> bool {
+        version
+            .is_none_or(|text| Version::parse(text).is_some_and(|it| self.constraint.allows(&it)))
     }
 }
 

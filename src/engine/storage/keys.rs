@@ -94,6 +94,16 @@ impl Storage {
         self.access_root().join(READERS_FILE)
     }
 
+    /// Tells git to ignore pravo's files in the root, unless the root is read-only.
+    pub(crate) fn ignore_own_files(&self) {
+        let path = self.root.join(IGNORE_FILE);
+        if !path.exists()
+            && let Err(error) = crate::invocation::write(&path, IGNORED.as_bytes(), 0o666)
+        {
+            tracing::debug!(%error, "the root has no {IGNORE_FILE}");
+        }
+    }
+
     /// Replaces the `.gitignore` with which an earlier release hid the readers file from git.
     pub(crate) fn uncover_readers_file(&self) {
         let path = self.access_root().join(IGNORE_FILE);

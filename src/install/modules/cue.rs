@@ -7,7 +7,8 @@ mod logins;
 mod oci;
 mod routes;
 
-use super::{LOCK_FILE, Pin, not_as_locked, read_json, tree, write_json};
+use super::pin::Pin;
+use super::{LOCK_FILE, not_as_locked, read_json, tree, write_json};
 use crate::error::InstallError;
 use crate::{Installer, archive};
 use routes::Routes;

@@ -3,7 +3,7 @@
 use super::resolve::ResolvedSource;
 use super::source::{Package, take_parameter};
 use super::unpack::{FORMATS, unpack};
-use super::{Pin, bucket, checksum, git, tree};
+use super::{bucket, checksum, git, tree};
 use crate::error::InstallError;
 use crate::http_client::{HttpClient, is_safe, shown};
 use crate::tokens::CredentialScope;
@@ -13,17 +13,26 @@ use std::io::{self, Seek, Write};
 use std::path::Path;
 use url::Url;
 
+/// The package that a call is to get.
+pub(super) struct WantedPackage<'a> {
+    /// The source of the call, as messages name it.
+    pub(super) source: &'a str,
+    pub(super) version: Option<&'a str>,
+    /// The commit at which the lock file holds a repository.
+    pub(super) commit: Option<&'a str>,
+}
+
 /// Downloads a package into a new directory. Returns the commit of a repository.
 pub(super) fn fetch(
     installer: &Installer<'_>,
     resolved: &ResolvedSource,
-    pin: &Pin,
+    wanted: &WantedPackage<'_>,
     directory: &Path,
-) -> Result<Option<String>, InstallError> {
+) -> Result<Option<git::CheckedOut>, InstallError> {
     let progress = |done, total| {
         installer.emit(Event::Module {
-            source: &pin.source,
-            version: pin.version.as_deref().unwrap_or_default(),
+            source: wanted.source,
+            version: wanted.version.unwrap_or_default(),
             done,
             total,
         })
@@ -39,13 +48,13 @@ pub(super) fn fetch(
             let environment = &installer.options.environment;
             let checked_out = git::check_out(
                 url,
-                pin.commit.as_deref(),
+                wanted.commit,
                 directory,
                 environment,
                 &installer.options.plugins.command_hints,
             )?;
-            warn_if_held_back(installer, pin, &checked_out);
-            commit = Some(checked_out.commit);
+            warn_if_held_back(installer, wanted.source, &checked_out);
+            commit = Some(checked_out);
         }
         Package::Http(url) => {
             let http_client = http_client(installer)?;
@@ -157,12 +166,11 @@ pub(super) fn warn_without_tls(installer: &Installer<'_>, url: &Url) {
 }
 
 /// Warns if the lock file keeps a module from following its branch, as OpenTofu would.
-fn warn_if_held_back(installer: &Installer<'_>, pin: &Pin, checked_out: &git::CheckedOut) {
+fn warn_if_held_back(installer: &Installer<'_>, source: &str, checked_out: &git::CheckedOut) {
     if let Some(latest) = &checked_out.latest {
         installer.emit(Event::Warning(&format!(
-            "{}: the branch has moved on to {latest:.7}, but {} holds this module at {:.7}; to \
+            "{source}: the branch has moved on to {latest:.7}, but {} holds this module at {:.7}; to \
              follow it, run {}",
-            pin.source,
             super::LOCK_FILE,
             checked_out.commit,
             installer

@@ -33,8 +33,11 @@ struct Git<'a> {
 }
 
 /// The commit whose files a directory has got.
+#[derive(Clone)]
 pub(super) struct CheckedOut {
     pub(super) commit: String,
+    /// True if the ref is a tag.
+    pub(super) is_tag: bool,
     /// The latest commit of the branch, if that is not the locked one.
     pub(super) latest: Option<String>,
 }
@@ -73,6 +76,7 @@ pub(super) fn check_out(
         Some(_) => None,
         None => git.commit_of(&format!("refs/remotes/origin/{name}")),
     };
+    let is_tag = tagged.is_some();
     let commit = match (tagged, locked) {
         (Some(tagged), Some(locked)) if tagged != locked => {
             return Err(InstallError::ChecksumMismatch(not_as_locked(
@@ -99,7 +103,11 @@ pub(super) fn check_out(
     }
     fs::remove_dir_all(directory.join(".git"))?;
     let latest = of_branch.filter(|it| *it != commit);
-    Ok(CheckedOut { commit, latest })
+    Ok(CheckedOut {
+        commit,
+        is_tag,
+        latest,
+    })
 }
 
 /// Writes the value of `sshkey` into a file that only its owner can read.

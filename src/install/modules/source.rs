@@ -111,18 +111,58 @@ impl Source {
         })
     }
 
-    /// Returns a digest of the parameters that its text leaves out. Together with that text it
-    /// stands for the whole source, apart from a user and a password.
+    /// Returns a digest that stands for the whole source, apart from a user and a password. Any
+    /// part of an address may be a token.
     pub(super) fn digest(&self) -> String {
-        let masked = Vec::from_iter(self.masked_parameters()).join("&");
-        format!("{:x}", Sha256::digest(masked))
+        let parts = serde_json::json!([self.start(), self.parameters()]);
+        format!("sha256:{:x}", Sha256::digest(parts.to_string()))
     }
 
-    pub(super) fn has_masked_parameters(&self) -> bool {
-        self.masked_parameters().next().is_some()
+    /// Returns a digest of the parameters that its text leaves out.
+    pub(super) fn digest_of_hidden(&self) -> String {
+        digest_of(self.pairs().filter(|it| !is_shown(it)))
     }
 
-    fn masked_parameters(&self) -> impl Iterator<Item = &str> {
+    /// Returns true if it is the source that a text names, together with a digest of the parameters
+    /// that the text leaves out. Terraform leaves none out, but rewrites some queries.
+    pub(super) fn is_recorded_as(&self, text: &str, digest_of_rest: Option<&str>) -> bool {
+        let Ok(recorded) = Self::parse(text) else {
+            return false;
+        };
+        let written = recorded.parameters();
+        if recorded.start() != self.start() || !written.is_subset(&self.parameters()) {
+            return false;
+        }
+
+        let rest = self.pairs().filter(|it| !written.contains(&decoded(it)));
+        let rest = Vec::from_iter(rest);
+        match digest_of_rest {
+            Some(digest) => digest == digest_of(rest.into_iter()),
+            None => rest.is_empty(),
+        }
+    }
+
+    /// Returns its text up to the query. The public registries count as one.
+    fn start(&self) -> String {
+        if let Package::Registry { host, path } = &self.package {
+            let public = provider_of(DEFAULT_HOST).ok().zip(provider_of(host).ok());
+            let is_public = public.is_some_and(|(one, other)| one.same(&other));
+            let host = if is_public { "" } else { host };
+            return format!("{host}/{}//{}", path.to_lowercase(), self.subdirectory);
+        }
+
+        let mut text = self.to_string();
+        text.truncate(text.find('?').unwrap_or(text.len()));
+        text
+    }
+
+    /// Returns its parameters, sorted and decoded.
+    fn parameters(&self) -> BTreeSet<(String, String)> {
+        self.pairs().map(decoded).collect()
+    }
+
+    /// Returns its parameters as they are written.
+    fn pairs(&self) -> impl Iterator<Item = &str> {
         let query = match &self.package {
             Package::Registry { .. } => None,
             Package::Git(url)
@@ -132,37 +172,17 @@ impl Source {
             | Package::Other(_, url) => url.query(),
         };
         let pairs = query.unwrap_or_default().split('&');
-        pairs.filter(|pair| is_secret(pair.split('=').next().unwrap_or_default()))
+        pairs.filter(|it| !it.is_empty())
     }
+}
 
-    /// Returns true if two sources differ at most in what may be credentials, or in which public
-    /// registry they name.
-    pub(super) fn is_same(&self, other: &Self) -> bool {
-        let (
-            Package::Registry { host, path },
-            Package::Registry {
-                host: other_host,
-                path: other_path,
-            },
-        ) = (&self.package, &other.package)
-        else {
-            return self.normal_form() == other.normal_form();
-        };
+fn decoded(pair: &str) -> (String, String) {
+    let mut pairs = url::form_urlencoded::parse(pair.as_bytes()).into_owned();
+    pairs.next().unwrap_or_default()
+}
 
-        let providers = provider_of(host).ok().zip(provider_of(other_host).ok());
-        providers.is_some_and(|(one, other)| one.same(&other))
-            && path.eq_ignore_ascii_case(other_path)
-            && self.subdirectory == other.subdirectory
-    }
-
-    /// Returns its text without the query, and its parameters sorted and decoded. Terraform
-    /// rewrites the query of some sources when it records them.
-    fn normal_form(&self) -> (String, BTreeSet<(String, String)>) {
-        let text = self.to_string();
-        let (start, query) = text.split_once('?').unwrap_or((&text, ""));
-        let parameters = url::form_urlencoded::parse(query.as_bytes()).into_owned();
-        (start.to_owned(), parameters.collect())
-    }
+fn digest_of<'a>(pairs: impl Iterator<Item = &'a str>) -> String {
+    format!("{:x}", Sha256::digest(Vec::from_iter(pairs).join("&")))
 }
 
 impl Package {
@@ -229,23 +249,16 @@ fn keep_parameters(url: &mut Url, is_kept: impl Fn(&str) -> bool) {
     url.set_query(Some(query.as_str()).filter(|it| !it.is_empty()));
 }
 
-/// Returns true if the name of a parameter suggests a credential. It may as well name the code.
-fn is_secret(key: &str) -> bool {
-    [
-        "key",
-        "token",
-        "sig",
-        "secret",
-        "pass",
-        "credential",
-        "auth",
-        "code",
-    ]
-    .iter()
-    .any(|it| key.to_lowercase().contains(it))
+/// Returns true for a parameter that Terraform itself reads, and that is no credential.
+fn is_shown(pair: &str) -> bool {
+    let name = pair.split('=').next().unwrap_or_default();
+    matches!(
+        name,
+        "ref" | "depth" | "archive" | "checksum" | "version" | "region"
+    )
 }
 
-/// Writes it as Terraform does, but without anything that may be a credential.
+/// Writes it as Terraform does, but without a password, and without the parameters of a server.
 impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let inner = if self.subdirectory.is_empty() {
@@ -262,7 +275,7 @@ impl fmt::Display for Source {
             Package::Other(kind, url) => (kind + "::", url),
         };
 
-        keep_parameters(&mut url, |key| !is_secret(key));
+        keep_parameters(&mut url, is_shown);
         let query = url.query().map(|it| format!("?{it}")).unwrap_or_default();
         if url.cannot_be_a_base() {
             return write!(f, "{kind}{}:{}{inner}{query}", url.scheme(), url.path());

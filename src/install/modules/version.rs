@@ -128,6 +128,11 @@ impl Constraint {
     }
 
     /// Returns true if a version meets every clause. A prerelease has to be named exactly.
+    /// Returns true if it allows only one version.
+    pub(super) fn is_exact(&self) -> bool {
+        self.clauses.iter().any(|(it, _)| *it == Operator::Equal)
+    }
+
     pub(super) fn allows(&self, version: &Version) -> bool {
         let is_named = self
             .clauses

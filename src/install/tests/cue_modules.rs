@@ -78,10 +78,15 @@ fn a_module_is_pinned_until_an_upgrade() {
     assert!(moved.asked().is_empty());
 
     // Installing the Terraform modules of the same root keeps the pin.
-    Modules::read(&Default::default(), &root.path("root"), ".terraform")
-        .unwrap()
-        .finish()
-        .unwrap();
+    Modules::read(
+        &Default::default(),
+        &root.path("root"),
+        ".terraform",
+        crate::modules::VersionChoice::Locked,
+    )
+    .unwrap()
+    .finish()
+    .unwrap();
     fs::write(root.path(COPY).join("lib.cue"), "a: 3").unwrap();
     assert_refused(fetch(&root, &first), "remove that directory");
 

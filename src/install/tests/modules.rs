@@ -3,7 +3,7 @@
 use super::server::{Reply, Server};
 use super::shop::{Root, archive};
 use crate::Installer;
-use crate::modules::{LOCK_FILE, ModuleRequest, Modules};
+use crate::modules::{LOCK_FILE, ModuleRequest, Modules, VersionChoice};
 use serde_json::json;
 use std::fs;
 use std::process::Command;
@@ -13,7 +13,13 @@ const NET: &str = "modules.localhost/acme/net/aws";
 
 impl Root {
     fn modules(&self) -> Modules {
-        Modules::read(&Default::default(), &self.path("root"), ".terraform").unwrap()
+        Modules::read(
+            &Default::default(),
+            &self.path("root"),
+            ".terraform",
+            VersionChoice::Locked,
+        )
+        .unwrap()
     }
 
     /// Installs a module as `init` would, and returns the text of its `main.tf`.

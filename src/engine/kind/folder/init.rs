@@ -5,7 +5,7 @@
 mod providers;
 
 use super::Folder;
-use super::installation::{FolderInstallation, wanted};
+use super::installation::{FolderInstallation, modules_at, wanted};
 use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
@@ -84,6 +84,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     }
     warn_of_missing_configuration(context);
     let root = Folder::of(context).read_root()?;
+    context.storage.ignore_own_files();
     context.storage.uncover_readers_file();
     let moved = super::switch::initialise(context, &root, arguments)?;
     context.folder_facts.left_places.get_or_init(|| moved);
@@ -189,7 +190,7 @@ fn with_new_modules(
     arguments: &InitOptions,
     installer: &Installer<'_>,
 ) -> Result<(Configuration, Requirements), Error> {
-    let mut modules = Modules::read(context.files(), &context.root, &context.data_directory())?;
+    let mut modules = modules_at(context, context.files(), &context.root)?;
     let registry = || dialect_for_download(context, arguments).registry();
     let configuration = Folder::of(context)
         .read_root()?
@@ -236,7 +237,7 @@ pub(crate) fn install_called(
         return Ok(Vec::new());
     }
     let loader = context.module_loader();
-    let mut modules = Modules::read(context.files(), &context.root, &context.data_directory())?;
+    let mut modules = modules_at(context, context.files(), &context.root)?;
 
     let mut requirements = Vec::new();
     for source in sources {

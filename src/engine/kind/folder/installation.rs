@@ -7,12 +7,13 @@ use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
 use pravo_actors::{FoundProvider, Functions, Installer};
 use pravo_install::InstallError;
-use pravo_install::modules::{ModuleRequest, Modules};
+use pravo_install::modules::{ModuleRequest, Modules, VersionChoice};
 use pravo_model::{Data, InputFiles, OutputNames, ProviderSchema};
 use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
 use std::collections::{BTreeMap, HashMap};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 pub(crate) struct FolderInstallation {
@@ -42,7 +43,7 @@ impl FolderInstallation {
     fn read_modules(&self, files: &InputFiles) -> Result<Modules, InstallError> {
         let context = &self.context;
         let root = context.locate(context.provider_dir.clone());
-        Modules::read(files, &root, &context.data_directory())
+        modules_at(context, files, &root)
     }
 
     /// Installs a module for another commit. The modules of the checkout are not touched.
@@ -199,4 +200,18 @@ pub(super) fn wanted(module: &RemoteModule) -> ModuleRequest<'_> {
         source: &module.source,
         version: module.version.as_deref(),
     }
+}
+
+/// Reads the modules of a root. OpenTofu may apply a folder too, so both must get the same ones.
+pub(super) fn modules_at(
+    context: &Context,
+    files: &InputFiles,
+    root: &Path,
+) -> Result<Modules, InstallError> {
+    let choice = if context.is_folder() {
+        VersionChoice::Newest
+    } else {
+        VersionChoice::Locked
+    };
+    Modules::read(files, root, &context.data_directory(), choice)
 }

@@ -7,12 +7,12 @@ use crate::init::{BackendChange, InitOptions, origin};
 use crate::invocation::write;
 use crate::kind::StateAccess;
 use crate::kind::folder::Folder;
+use crate::kind::folder::installation::modules_at;
 use crate::kind::folder::plugins::read_lock;
 use crate::parallel;
 use crate::providers::installer_for;
 use pravo_actors::FoundProvider;
 use pravo_actors::plugins::Located;
-use pravo_install::modules::Modules;
 use pravo_install::{Installer, PluginOrigin};
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::{full_source, legacy_name};
@@ -40,8 +40,7 @@ pub(super) fn install_all(
 
     // A team's lock file has to name every provider, or OpenTofu refuses the folder.
     let is_self_contained = locked.is_empty()
-        && !Modules::read(context.files(), &context.root, &context.data_directory())?
-            .use_a_registry()
+        && !modules_at(context, context.files(), &context.root)?.use_a_registry()
         && needed
             .iter()
             .chain(&of_tests)
