@@ -174,6 +174,9 @@ pub(crate) struct Begin {
     /// The names of the outputs that it is going to set or remove.
     pub(crate) outputs: BTreeSet<String>,
     pub(crate) branch: Option<BranchEdits>,
+    /// The digest of its plan, if that was saved.
+    pub(crate) plan_digest: Option<String>,
+    pub(crate) is_selected: bool,
 }
 
 impl Handler<Begin> for Transaction {
@@ -185,6 +188,8 @@ impl Handler<Begin> for Transaction {
             scope: Some(begin.scope),
             outputs: begin.outputs,
             branch: begin.branch,
+            plan_digest: begin.plan_digest,
+            is_selected: begin.is_selected,
             ..self.new_log_entry()
         };
 

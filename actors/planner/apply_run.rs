@@ -26,6 +26,7 @@ mod pushes;
 mod restore;
 mod review;
 mod side_effects;
+mod since_saved;
 mod steps;
 mod turn;
 mod updates;
@@ -201,7 +202,7 @@ async fn apply_part(
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
-        claim: NewestClaim::of(context, &plan, forced_changes.as_ref()),
+        claim: NewestClaim::of(context, &plan, forced_changes.as_ref(), is_saved),
         forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
@@ -343,18 +344,8 @@ impl ApplyRun<'_> {
     /// steps.
     async fn begin_and_check(&mut self) -> Result<StepOrder, RunError> {
         let last_check = self.last_check.take();
-        let check_pushes = async {
-            if !self.is_saved {
-                return Ok(());
-            }
-            pushes::refuse_if_other_push_applied(self.context, &self.plan).await
-        };
-        let (begun, is_overtaken, in_order, checked) = tokio::join!(
-            self.begin(),
-            self.find_later_apply(),
-            check_pushes,
-            self.check_plan(last_check)
-        );
+        let (begun, is_overtaken, checked) =
+            tokio::join!(self.begin(), self.check_log(), self.check_plan(last_check));
         begun?;
         self.context.progress.emit(Event::TransactionBegun {
             txn: self.txn.clone(),
@@ -365,7 +356,7 @@ impl ApplyRun<'_> {
                 mut stored,
                 planned,
             } = checked?;
-            in_order?;
+            let is_overtaken = is_overtaken?;
             pushes::refuse_old_push(self.context, &self.plan, self.changes(), &planned).await?;
             if self.is_saved {
                 self.restore_and_check_values(&planned).await?;
@@ -419,6 +410,8 @@ impl ApplyRun<'_> {
             scope: self.scope(),
             outputs: outputs.cloned().collect(),
             branch: self.plan.branch.as_ref().map(|it| it.for_log()),
+            plan_digest: self.is_saved.then(|| self.plan.digest()),
+            is_selected: self.plan.seen.is_selected || self.plan.is_destroy(),
         });
         begin.await.map_err(|_| actor_ended("the transaction"))?
     }

@@ -3,7 +3,6 @@
 use super::{actions, texts};
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, of, text};
-use pravo_model::Event;
 use tempfile::TempDir;
 
 const DISAGREES: &str = "the second opinion disagrees";
@@ -70,7 +69,7 @@ fn it_stops_a_replacement_with_another_configuration() {
 }
 
 #[test]
-fn an_apply_names_the_work_that_it_left_behind() {
+fn an_apply_fails_and_names_the_work_that_it_left_behind() {
     let (world, root) = (World::new(), TempDir::new().unwrap());
     let sketch = things(&["a", "b"]).output("out", text("default"));
     let source = r#"
@@ -82,14 +81,9 @@ fn an_apply_names_the_work_that_it_left_behind() {
         .start(&with_text(sketch, &root, source), None)
         .unwrap();
     let applied = running.session.apply(running.session.plan().unwrap());
-    assert_eq!(applied.unwrap().error, None);
-    let mut warnings = running.events.try_iter().filter_map(|event| match event {
-        Event::Diagnosed { diagnostic, .. } => Some(diagnostic),
-        _ => None,
-    });
-    let warning = warnings.next().unwrap();
-    assert!(warning.summary.contains(DISAGREES), "{warning:?}");
-    let named = warning
+    let error = applied.unwrap().error.unwrap().diagnostics.remove(0);
+    assert!(error.summary.contains(DISAGREES), "{error:?}");
+    let named = error
         .detail
         .lines()
         .filter_map(|line| line.split_whitespace().next());

@@ -122,8 +122,6 @@ fn apply_selection(
     }
 
     let context = &context.as_planned(saved);
-    crate::kind::folder::workspace::warn_of_other_selection(context)?;
-
     let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)
         .inspect_err(|error| context.announce_wait(error, request.options.lock_timeout))?;

@@ -233,8 +233,13 @@ pub struct Transaction {
     pub renewed_at: Option<Time>,
     /// The error message, with secrets masked. It may have several lines.
     pub error: Option<String>,
-    /// The plan that was applied: id or digest.
+    /// The ID of the stored plan that was applied.
     pub plan: Option<String>,
+    /// The digest of the saved plan that was applied, which all its copies share.
+    pub plan_digest: Option<String>,
+    /// True if the user has limited the plan to a part, or to a destroy. Unlike a whole plan, it
+    /// leaves no mark, and unlike that of a branch, it does not look at the work of others.
+    pub is_selected: bool,
     /// The approvals of that plan.
     pub approvals: Vec<Approval>,
     /// The key that signed it, in a sealed state.
@@ -266,6 +271,8 @@ impl Transaction {
             renewed_at: Some(now),
             error: None,
             plan: None,
+            plan_digest: None,
+            is_selected: false,
             approvals: Vec::new(),
             signer: None,
             rest: Map::new(),
@@ -327,7 +334,9 @@ impl Transaction {
                 .put_some("renewed_at", self.renewed_at.as_ref());
         }
         out.put_some("error", self.error.as_ref())
-            .put_some("plan", self.plan.as_ref());
+            .put_some("plan", self.plan.as_ref())
+            .put_some("plan_digest", self.plan_digest.as_ref())
+            .put_if("selected", self.is_selected);
         for (name, addresses) in [("running", &self.running), ("failed", &self.failed)] {
             if !addresses.is_empty() {
                 out.put(name, serde_json::json!(addresses));
@@ -397,6 +406,8 @@ impl Transaction {
             renewed_at: fields.optional("renewed_at")?,
             error: fields.optional("error")?,
             plan: fields.optional("plan")?,
+            plan_digest: fields.optional("plan_digest")?,
+            is_selected: fields.optional("selected")?.unwrap_or_default(),
             approvals: fields.optional("approvals")?.unwrap_or_default(),
             signer: fields.optional("signer")?,
             rest: fields.rest(),

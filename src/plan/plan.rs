@@ -403,6 +403,20 @@ impl Plan {
         self.has_changes() || moves_or_imports || !self.drift.is_empty()
     }
 
+    /// Returns a digest that tells this plan from any other. It is the same for all its copies and
+    /// parts.
+    pub fn digest(&self) -> String {
+        let header = &self.header;
+        let origin = serde_json::json!([
+            header.created,
+            header.host,
+            header.command,
+            header.fingerprint,
+            self.seen.log_start,
+        ]);
+        pravo_model::hash::sha256_hex(origin.to_string().as_bytes())
+    }
+
     /// Returns the address of a change, spelt as in the language of the root.
     pub fn address_of(&self, change: &Change) -> String {
         self.header

@@ -266,8 +266,10 @@ impl EvalState {
         opinion
     }
 
+    /// An imported record claims no configuration.
     fn recorded_hash(&self, index: usize) -> Option<&String> {
-        self.record(index).map(|record| &record.config_hash)
+        let record = self.record(index).filter(|it| !it.is_taken_over())?;
+        Some(&record.config_hash).filter(|it| !it.is_empty())
     }
 
     /// Returns the hash of a configuration in the plain evaluation, if it is known there.

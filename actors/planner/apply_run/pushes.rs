@@ -18,20 +18,22 @@ use std::time::Duration;
 
 /// Fails if another push of its branch was applied since a saved plan was made. That may have made
 /// an edit which this push has dropped, and which the plan would leave in place.
-pub(super) async fn refuse_if_other_push_applied(
+pub(super) fn refuse_if_other_push_applied(
     context: &RunContext,
     plan: &Plan,
+    applied_since: &[Transaction],
 ) -> Result<(), RunError> {
-    let (Some(edits), Some(start)) = (&plan.branch, &plan.seen.log_start) else {
-        return Ok(());
-    };
-    let Some(own) = &context.locker.holder().commit else {
+    let Some((edits, own)) = plan
+        .branch
+        .as_ref()
+        .zip(context.locker.holder().commit.as_ref())
+    else {
         return Ok(());
     };
 
-    for transaction in applies_after(context, start).await? {
-        if let Some(commit) = commit_of(&transaction).filter(|it| *it != own.hash)
-            && is_of_branch(&transaction, edits)
+    for transaction in applied_since {
+        if let Some(commit) = commit_of(transaction).filter(|it| *it != own.hash)
+            && is_of_branch(transaction, edits)
         {
             let reason = format!(
                 "the commit {} of this branch has been applied since",
@@ -121,7 +123,7 @@ fn is_of_branch(transaction: &Transaction, own: &BranchEdits) -> bool {
     applied.is_some_and(|it| it.branch == own.branch)
 }
 
-fn commit_of(transaction: &Transaction) -> Option<&str> {
+pub(super) fn commit_of(transaction: &Transaction) -> Option<&str> {
     Some(&transaction.holder.commit.as_ref()?.hash)
 }
 

@@ -1,12 +1,12 @@
 //! Asks for a second opinion after an apply, and names the work that the apply left behind.
 
-use super::{ApplyRun, NodeTask};
+use super::{ApplyRun, NodeTask, add_error};
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{PublishedValue, ResultsToVerify, VerifyMismatch};
 use crate::evaluator::{FindReconfigured, Restore};
 use crate::node::recheck::look_up_again;
 use crate::planner::gather::recorded_outputs;
-use crate::run::{Applied, RunError};
+use crate::run::{Applied, ErrorKind, RunError};
 use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -73,8 +73,8 @@ impl ApplyRun<'_> {
         self.context.graph.checked_nodes(behind, is_left_out)
     }
 
-    /// Compares the state after a successful apply with a plain evaluation. Warns of differences,
-    /// and of what waits for the next apply.
+    /// Compares the state after a successful apply with a plain evaluation. A difference is an
+    /// error. It warns of what waits for the next apply.
     pub(super) async fn review(&self, applied: &mut Applied) {
         let warnings = self.findings(applied).await.unwrap_or_else(|error| {
             let text = format!("the result of this apply could not be checked: {error}");
@@ -119,7 +119,7 @@ impl ApplyRun<'_> {
             )));
         }
         if !opinion.objections.is_empty() {
-            let mut diagnostic = Diagnostic::warning(format!(
+            let mut diagnostic = Diagnostic::error(format!(
                 "the second opinion disagrees with the result of this apply; run {} to see the \
                  work that is left",
                 graph.command("plan")
@@ -131,7 +131,7 @@ impl ApplyRun<'_> {
                     .map(|it| line(it, &graph.spelling)),
             );
             diagnostic.detail = self.context.evaluator.mask(&lines.join("\n")).await;
-            warnings.push(diagnostic);
+            add_error(applied, RunError::of(ErrorKind::Failed, diagnostic));
         }
         let is_whole = self.plan.postponed.left_out.is_empty();
         let new = opinion.in_open_containers.iter().filter(|_| is_whole);

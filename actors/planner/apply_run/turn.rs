@@ -8,6 +8,7 @@ mod preview;
 
 pub use preview::PreviewedTurn;
 
+use super::since_saved::PlannedCommit;
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
@@ -36,6 +37,8 @@ pub(super) struct NewestClaim<'a> {
     accepted: Option<NewestJobMark>,
     /// True if the plan is one that writes the mark.
     is_whole: bool,
+    /// The commit of a saved plan with edits, if only git orders it.
+    planned_commit: Option<PlannedCommit<'a>>,
 }
 
 impl<'a> NewestClaim<'a> {
@@ -44,8 +47,18 @@ impl<'a> NewestClaim<'a> {
         context: &'a RunContext,
         plan: &Plan,
         forced_changes: Option<&ForcedChanges>,
+        is_saved: bool,
     ) -> Option<Self> {
-        Self::new(context.job_order()?, plan, forced_changes)
+        let mut claim = Self::new(context.job_order()?, plan, forced_changes)?;
+        if is_saved && claim.has_edits {
+            let hints = &context.graph.spelling.command_hints;
+            claim.planned_commit = PlannedCommit::of(claim.job_order, plan, hints);
+        }
+        Some(claim)
+    }
+
+    pub(super) fn planned_commit(&self) -> Option<&PlannedCommit<'a>> {
+        self.planned_commit.as_ref()
     }
 
     fn new(
@@ -58,6 +71,7 @@ impl<'a> NewestClaim<'a> {
             has_edits: others::has_edits(plan, forced_changes),
             is_whole: plan.seen.is_whole && !plan.is_destroy(),
             accepted: (!job_order.trunk.is_unattended).then(|| plan.seen.newest.clone()),
+            planned_commit: None,
         })
     }
 
@@ -71,11 +85,16 @@ impl<'a> NewestClaim<'a> {
         // A person who was warned of a newer commit and said yes may undo it, but no commit that
         // has come since. A mere `-replace` undoes nothing.
         let is_accepted = |it: &NewestJobMark| it.commit == newest.commit;
-        let is_wanted =
-            self.job_order.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
-        match self.job_order.behind(newest) {
-            Some(sentence) if self.has_edits && !is_wanted => Err(older_commit(sentence)),
-            _ => Ok(()),
+        if self.job_order.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted) {
+            return Ok(());
+        }
+        if let Some(sentence) = self.job_order.behind(newest).filter(|_| self.has_edits) {
+            return Err(older_commit(sentence));
+        }
+
+        match self.planned_commit.as_ref().zip(newest.commit.as_deref()) {
+            Some((planned, applied)) => planned.check(applied),
+            None => Ok(()),
         }
     }
 
@@ -130,12 +149,13 @@ pub(super) async fn take(
 
     // Such a job takes over no work, but older jobs of the main branch must not follow it.
     if plan.seen.is_all_merged_work && is_all_selected {
-        claim_root(context, plan).await?;
+        claim_root(context, plan, later.is_some()).await?;
     }
 
     // An older job may have applied between this plan and the mark that stops it. If the mark was
     // there before the plan read the state, that is ruled out.
-    let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
+    let may_have_missed =
+        is_whole && claim_root(context, plan, later.is_some()).await? && !plan.seen.is_settled;
     let applies_in_parts = job_order.applies_in_parts(lock_timeout);
 
     // A plan that has just found no other apply needs no second look. The locks find a later one.
@@ -232,14 +252,14 @@ async fn note_finished(
 }
 
 /// Marks this job as the newest. Returns true if it takes over the work of older jobs.
-async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
+async fn claim_root(context: &RunContext, plan: &Plan, is_saved: bool) -> Result<bool, RunError> {
     let forced_changes = others::forced_changes(
         &context.graph,
         &plan.header.fingerprint,
         &plan.changes,
         &plan.planned_states,
     );
-    match NewestClaim::of(context, plan, forced_changes.as_ref()) {
+    match NewestClaim::of(context, plan, forced_changes.as_ref(), is_saved) {
         Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
         None => Ok(false),
     }

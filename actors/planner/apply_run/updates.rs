@@ -12,7 +12,7 @@ use crate::node::recheck::{differing_since_plan, plan_from, read_again};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_model::{Address, Status, TransactionId, TransactionKind};
+use pravo_model::{Address, Status, Transaction, TransactionId, TransactionKind};
 use pravo_plan::refreshed::differs_in_unknown_argument;
 use pravo_plan::{Action, Change, EvaluationDigests, Plan};
 use pravo_provider::contract::check_result;
@@ -30,19 +30,16 @@ struct Edited {
     is_planned_alike: bool,
 }
 
-impl<'a> ApplyRun<'a> {
-    /// Returns a future that tells if another apply may have changed an object since the plan
-    /// began. Only a plan with an update asks.
-    pub(super) fn find_later_apply(&self) -> impl Future<Output = bool> + use<'a> {
+impl ApplyRun<'_> {
+    /// Returns true if another apply may have changed an object since the plan began. Only a plan
+    /// with an update asks.
+    pub(super) async fn find_later_apply(&self) -> bool {
         let has_update = self.changes().any(|it| it.action == Action::Update);
-        let (start, own) = (self.plan.seen.log_start.clone(), self.txn.clone());
-        let state = self.context.locker.state();
-
-        async move {
-            match start {
-                Some(start) if has_update => has_other_apply(state, &start, Some(&own)).await,
-                _ => has_update,
+        match &self.plan.seen.log_start {
+            Some(start) if has_update => {
+                has_other_apply(self.context.locker.state(), start, Some(&self.txn)).await
             }
+            _ => has_update,
         }
     }
 
@@ -205,9 +202,13 @@ pub(super) async fn has_other_apply(
     }
 
     let entries = state.some_transactions(&ids).await;
-    let may_change_objects = entries.found.iter().any(|it| {
-        matches!(it.kind, TransactionKind::Apply | TransactionKind::Destroy)
-            && it.status != Status::Rejected
-    });
-    may_change_objects || !entries.unreadable.is_empty()
+    entries.found.iter().any(may_change_objects) || !entries.unreadable.is_empty()
+}
+
+/// Returns true for an apply that was not refused.
+pub(super) fn may_change_objects(transaction: &Transaction) -> bool {
+    matches!(
+        transaction.kind,
+        TransactionKind::Apply | TransactionKind::Destroy
+    ) && transaction.status != Status::Rejected
 }

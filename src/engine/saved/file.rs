@@ -5,6 +5,7 @@ use crate::applied::Applied;
 use crate::context::Context;
 use crate::document::commands::tag_flags;
 use crate::error::Error;
+use crate::kind::folder::workspace;
 use crate::plan_file::PlanFile;
 use crate::retry::{self, AttemptScope};
 use crate::stored::listed_tags;
@@ -31,6 +32,7 @@ pub(super) fn read(
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
     }
+    workspace::refuse_other_selection(&context.as_planned(&saved))?;
 
     retry::within(
         options.lock_timeout,

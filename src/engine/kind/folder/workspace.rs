@@ -12,7 +12,7 @@ use crate::kind::StateAccess;
 use crate::project::Project;
 use pravo_actors::codes;
 use pravo_model::meta::Cloud;
-use pravo_model::{Mode, Record, StateLocation};
+use pravo_model::{Diagnostic, Mode, Record, StateLocation};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{SHELTER, Tfstate};
 use pravo_store::{META, NEWEST, OUTPUTS, ObjectStore, RECORDS, State};
@@ -259,21 +259,27 @@ pub(crate) fn of(context: &Context) -> Result<String, Error> {
     Ok(name)
 }
 
-/// Warns if a saved plan is about to be applied to another workspace than the current one.
-pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
-    if let Some(planned) = context.planned.as_ref()
-        && context.is_folder()
-    {
-        let current = selected(context)?;
-        if current != planned.workspace {
-            context.warn_once(format!(
-                "the plan was made for the workspace {}, and is applied there although {current} \
-                 is selected",
-                planned.workspace
-            ));
-        }
+/// Fails if a saved plan was made for another workspace than the current one.
+pub(crate) fn refuse_other_selection(context: &Context) -> Result<(), Error> {
+    let Some(planned) = context.planned.as_ref().filter(|_| context.is_folder()) else {
+        return Ok(());
+    };
+    let (planned, current) = (&planned.workspace, selected(context)?);
+    if *planned == current {
+        return Ok(());
     }
-    Ok(())
+
+    let error = Diagnostic::error(format!(
+        "the plan was made for the workspace {planned}, and {current} is selected"
+    ));
+    let help = match overriding(context) {
+        Some(_) => format!("to apply it, name {planned} in TF_WORKSPACE or -workspace"),
+        None => format!(
+            "to apply it, first run {}",
+            context.command(&format!("workspace select {planned}"))
+        ),
+    };
+    Err(Error::Failed(vec![error.with_help(help)]))
 }
 
 /// Fails if `TF_WORKSPACE` names none of the workspaces of a backend block, as OpenTofu's `init`
