@@ -182,10 +182,10 @@ impl S3 {
     }
 
     /// A bucket that demands encryption refuses the first write of a command, which is that of the
-    /// metadata, a lock or the probe. A later denial has another cause.
+    /// metadata, a lock, the probe or the log. A later denial has another cause.
     fn right_to_write(&self, key: &str) -> &'static str {
         let own = key.strip_prefix(&self.location.prefix).unwrap_or(key);
-        if own == META || own.starts_with("locks/") {
+        if own == META || own.starts_with("locks/") || own.starts_with("txn/") {
             RIGHT_TO_WRITE_FIRST
         } else {
             RIGHT_TO_WRITE

@@ -169,7 +169,7 @@ impl Protection {
         }
         let state = context.storage.open(location)?;
         log(context, &state, &self.description)?;
-        if work != Work::Rekey {
+        if work == Work::Init {
             context.catch_up(Duration::ZERO)?;
         }
 

@@ -7,6 +7,7 @@ mod cue;
 pub(crate) mod folder;
 mod opening;
 
+pub(crate) use cue::locations;
 pub(crate) use opening::{OpenedState, StateAccess, StateStatus};
 pub(crate) use pravo_spec::terraform::Variables;
 

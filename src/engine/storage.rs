@@ -4,12 +4,14 @@
 
 mod foreign;
 mod keys;
+mod moved;
 mod seen;
 mod state;
 mod trust;
 
 pub(crate) use foreign::RemoteStateError;
 pub(crate) use keys::{IGNORE_FILE, IGNORED};
+pub(crate) use moved::refuse_moved;
 
 use crate::invocation::Invocation;
 use std::ops::Deref;

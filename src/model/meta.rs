@@ -48,6 +48,8 @@ pub struct Meta {
     pub terraform: Option<TfstateSync>,
     /// The outputs of other states that its objects may hold.
     pub reads: StatesRead,
+    /// The location that it was copied to, if its root uses that from then on.
+    pub moved_to: Option<String>,
     /// Fields written by a newer pravo.
     pub rest: Map<String, Value>,
 }
@@ -65,6 +67,7 @@ impl Meta {
             sealed: false,
             terraform: None,
             reads: StatesRead::new(),
+            moved_to: None,
             rest: Map::new(),
         }
     }
@@ -90,6 +93,7 @@ impl Meta {
         if !self.reads.is_empty() {
             out.put("reads", serde_json::json!(self.reads));
         }
+        out.put_some("moved_to", self.moved_to.as_ref());
         out.put_rest(&self.rest);
         out.text()
     }
@@ -121,6 +125,7 @@ impl Meta {
             sealed,
             terraform: sync.map_err(|_| "has a wrong value for terraform")?,
             reads: fields.optional("reads")?.unwrap_or_default(),
+            moved_to: fields.optional("moved_to")?,
             rest: fields.rest(),
         })
     }

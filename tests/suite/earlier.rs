@@ -61,7 +61,13 @@ impl Earlier {
         std::os::unix::fs::symlink(provider(), plugin).unwrap();
 
         let earlier = Self { world, server };
-        earlier.ok("init");
+
+        // That build kept its `-backend-config` in a file that is no longer read.
+        earlier.ok(match name {
+            "3e36180-folder" => "init -backend-config=path=prod.tfstate",
+            "2daa72a-modules" => "version",
+            _ => "init",
+        });
         earlier
     }
 
@@ -574,4 +580,36 @@ fn an_earlier_sealed_folder_gets_its_notice_with_the_next_apply() {
         assert!(file.contains("sealed_by_pravo") && !file.contains("before the seal"));
         earlier.ok("plan -detailed-exitcode -var release=2");
     }
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn earlier_pins_of_modules_are_followed_with_git() {
+    let earlier = Earlier::unpack("2daa72a-modules");
+    earlier.world.shell("sh -e history.sh 2");
+    let release_of = |root: &str, call: &str| {
+        earlier.ok(&format!("-C {root} init"));
+        let path = format!("{root}/.terraform/modules/{call}/main.tf");
+        earlier.world.read(&path)
+    };
+
+    has(&release_of("package", "net"), "one");
+    has(&release_of("folder", "tagged"), "one");
+    has(&release_of("folder", "following"), "two");
+    for root in ["package", "folder"] {
+        let lock = earlier.world.read(&format!("{root}/pravo.modules.lock"));
+        assert!(
+            !lock.contains("sources") && !lock.contains("following"),
+            "{lock}"
+        );
+    }
+
+    let moved = Earlier::unpack("2daa72a-modules");
+    moved
+        .world
+        .shell("sh -e history.sh 2; git -C net tag -f v1");
+    has(
+        &text(&moved.run("-C folder init").stderr),
+        "its files differ",
+    );
 }

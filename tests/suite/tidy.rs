@@ -79,13 +79,14 @@ fn suggested_commands_are_not_written_as_literals() {
 /// Terraform's file and publishes it.
 #[test]
 fn only_known_code_gets_a_writer_without_changes() {
-    const SAFE: [&str; 10] = [
+    const SAFE: [&str; 11] = [
         // The link itself.
         "kind/folder/link/",
         "backend/lock_share.rs",
         // Locks, marks, stored plans and the note of an export, which the file has no place for.
         "context.rs",
         "roots/marks.rs",
+        "storage/moved.rs",
         "stored/read.rs",
         "state/exchange/export.rs",
         // A run, whose apply and import take `Changes`.

@@ -91,7 +91,9 @@ impl UpstreamState {
 
     pub(super) fn read(&self, context: &Context) -> Result<PublishedOutputs, RemoteStateError> {
         let read = || match self {
-            Self::State(location) => Ok(context.storage.read_outputs(location)?.published()),
+            Self::State(location) => {
+                Ok(context.storage.read_current_outputs(location)?.published())
+            }
             Self::File(place) => context.kind.remote_state(context, place),
         };
 

@@ -2,6 +2,7 @@
 
 mod describe;
 mod init;
+pub(crate) mod locations;
 
 use super::folder::link::take_over::sync_of;
 use super::folder::{installation::FolderInstallation, remote_state};

@@ -78,8 +78,7 @@ impl RootKind for TerraformFolder {
     }
 
     fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error> {
-        let own = Folder::of(context).options(Variables::MayBeUnknown)?;
-        let settings = pravo_spec::terraform::settings(&context.load_options(), &own)?;
+        let settings = Folder::of(context).unchecked_settings()?;
         Folder::of(context).check_place(&settings)?;
         Ok((settings, None))
     }
@@ -209,6 +208,13 @@ impl<'a> Folder<'a> {
     /// Reads the text of the root, without its modules.
     fn read_root(&self) -> Result<Configuration, Error> {
         Configuration::read_root(self.shared_host(), self.inputs()?).map_err(Error::Specification)
+    }
+
+    /// Returns the settings, even if no `init` has chosen their backend. No state may be changed by
+    /// them.
+    pub(crate) fn unchecked_settings(&self) -> Result<Settings, Error> {
+        let own = self.options(Variables::MayBeUnknown)?;
+        Ok(pravo_spec::terraform::settings(&self.load_options(), &own)?)
     }
 
     fn options(&self, variables: Variables) -> Result<Options, Error> {

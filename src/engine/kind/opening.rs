@@ -9,19 +9,20 @@
 //! Read next: `folder/link/status.rs` finds the status of a folder, and `folder/link/take_over.rs`
 //! imports its file.
 
-use super::cue;
+use super::cue::{self, locations};
 use crate::backend::local_file;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{FileBehind, TfstateContents};
+use pravo_model::text::one_line;
 use pravo_model::{Diagnostic, Severity};
 use pravo_seal::Sealed;
 use pravo_spec::{Declarations, Settings};
 use pravo_store::State;
 use std::sync::Arc;
 
-/// What there is in the places of a root's state. A root in CUE has no file of Terraform's, so its
-/// state is absent or current.
+/// What there is in the places of a root's state. A root in CUE has no file of Terraform's, so it
+/// never finds the cases that concern one.
 pub(crate) enum StateStatus {
     /// Neither tool has a state.
     Absent,
@@ -125,8 +126,10 @@ impl Context {
             None => self.storage.open_with_seal(&settings.state)?,
         };
 
-        let status = match self.folder().zip(backend) {
-            Some((folder, backend)) => {
+        let moved_to = state.meta().and_then(|it| it.moved_to.as_deref());
+        let status = match (moved_to, self.folder().zip(backend)) {
+            (Some(target), _) => StateStatus::Conflict(vec![has_moved(self, settings, target)]),
+            (None, Some((folder, backend))) => {
                 let status = folder.status_of(backend, settings, &state, access, is_only_state);
 
                 // A file that looks new may just have been imported or published by another job.
@@ -136,8 +139,7 @@ impl Context {
                 }
                 status?
             }
-            None if state.meta().is_some() => StateStatus::Current,
-            None => StateStatus::Absent,
+            (None, None) => locations::status_of(self, settings, &state)?,
         };
         let stored = OpenedState::stored(state, seal);
         Ok(FoundState { status, stored })
@@ -172,7 +174,13 @@ impl Context {
             Some((folder, backend)) => {
                 folder.take_over(stored, file, backend, settings, access, declared)
             }
-            None => Ok(stored),
+            None => {
+                // In CUE, any plan may write to the state.
+                if matches!(access, StateAccess::Plan | StateAccess::Write) {
+                    locations::note(self, &settings.state);
+                }
+                Ok(stored)
+            }
         }
     }
 
@@ -193,6 +201,31 @@ impl Context {
         }
         Ok(stored)
     }
+}
+
+/// Returns the error for a state that its root has left.
+fn has_moved(context: &Context, settings: &Settings, target: &str) -> Diagnostic {
+    let error = Diagnostic::error(format!(
+        "{} has moved to {}",
+        settings.state,
+        one_line(target)
+    ));
+    let way_back = if context.is_folder() {
+        format!(
+            "bring it back with {}, or go on from the old records with {}",
+            context.command("init -migrate-state"),
+            context.command("state import-tfstate -prefer=pravo")
+        )
+    } else {
+        format!(
+            "bring it back with {} there and {} here",
+            context.command("state pull DIR"),
+            context.command("state push DIR")
+        )
+    };
+    error.with_help(format!(
+        "use a commit that names the new place, or {way_back}"
+    ))
 }
 
 /// A check of a misspelt workspace or tag would otherwise pass every night.

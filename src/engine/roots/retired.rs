@@ -112,10 +112,15 @@ impl Previews<'_> {
             return Ok(false);
         };
 
-        // The path of a local state starts in the checkout.
+        // A folder that is gone has no `init`.
         let project = root.with_own_inputs();
         let of_commit = Context::begin(&project);
-        let mut settings = of_commit.kind.early_settings(&of_commit)?;
+        let mut settings = match of_commit.folder() {
+            Some(folder) => folder.unchecked_settings()?,
+            None => of_commit.kind.early_settings(&of_commit)?,
+        };
+
+        // The path of a local state starts in the checkout.
         if let StateLocation::Local(path) = &mut settings.state {
             *path = real_path(&directory.join(&path))
                 .display()

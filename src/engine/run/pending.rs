@@ -288,11 +288,10 @@ impl StartMode<'_> {
 
 /// Says where a plan that starts from no records has looked for them.
 fn report_empty_state(context: &Context, settings: &Settings) {
-    match &settings.backend {
-        None => context.storage.warn_of_state_left_behind(&settings.state),
-        Some(backend) => context.emit(&Event::StateIsEmpty {
+    if let Some(backend) = &settings.backend {
+        context.emit(&Event::StateIsEmpty {
             places: vec![backend.place.to_string(), settings.state.to_string()],
-        }),
+        });
     }
 }
 

@@ -5,7 +5,7 @@ use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::folder::link::Extent;
 use crate::kind::folder::link::take_over::sync_of;
-use crate::kind::{StateAccess, StateStatus};
+use crate::kind::{StateAccess, StateStatus, locations};
 use crate::storage::Storage;
 use pravo_model::{LeaseStatus, StateLocation};
 use pravo_store::{CopyReport, Locker, ObjectStore, Overwrite, Problem, State};
@@ -126,6 +126,11 @@ impl StateEditor {
             context.folder().map_or(Ok(()), |it| it.publish_copy())?;
             copied
         };
+
+        context.storage.mark_as_in_use(&target)?;
+        if !context.is_folder() {
+            locations::mark_left_behind(context, &source, &target);
+        }
         report(context, &source, &target, copied)
     }
 }

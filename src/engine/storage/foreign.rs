@@ -1,6 +1,7 @@
 //! Reads the states of other roots.
 
-use super::Storage;
+use super::{Storage, refuse_moved};
+use crate::parallel;
 use pravo_model::{BucketLocation, Meta, Outputs, StateLocation};
 use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
 use std::sync::Arc;
@@ -71,6 +72,24 @@ impl Storage {
             StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
             StateLocation::Bucket(bucket) => self.file_bucket(bucket)?,
         })
+    }
+
+    /// Like [`Storage::read_outputs`], and fails if the state has moved. A reader who may read only
+    /// the outputs can't tell.
+    pub(crate) fn read_current_outputs(
+        &self,
+        location: &StateLocation,
+    ) -> Result<Outputs, RemoteStateError> {
+        let (outputs, meta) = parallel::join(
+            || self.read_outputs(location),
+            || self.foreign_meta(location),
+        );
+        let outputs = outputs?;
+        match meta {
+            Ok(Some(meta)) => refuse_moved(location, &meta).map(|()| outputs),
+            Ok(None) | Err(RemoteStateError::Denied(_)) => Ok(outputs),
+            Err(error) => Err(error),
+        }
     }
 
     /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other

@@ -273,21 +273,6 @@ impl Storage {
         Ok(())
     }
 
-    /// Warns if the bucket is empty while a local directory has records, because the plan would
-    /// create them all again.
-    pub(crate) fn warn_of_state_left_behind(&self, empty: &StateLocation) {
-        let has_records = || {
-            std::fs::read_dir(self.root.join("pravo.state/resources"))
-                .is_ok_and(|mut all| all.next().is_some())
-        };
-        if matches!(empty, StateLocation::Bucket(_)) && has_records() {
-            self.warn(&format!(
-                "{empty} has no records, and ./pravo.state has; to move them, run {}",
-                self.command("state push pravo.state")
-            ));
-        }
-    }
-
     fn follow_clock(&self, bucket: &Bucket) {
         let (own, Some(theirs)) = (self.now(), bucket.clock()) else {
             return;

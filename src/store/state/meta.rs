@@ -73,6 +73,18 @@ impl State {
         self.change_meta(change).await.map(drop)
     }
 
+    /// Notes where the state has moved to, or with `None` that it is in use here.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read or written.
+    pub async fn note_move(&self, target: Option<String>) -> Result<(), Error> {
+        let change = |meta: &mut Meta| {
+            meta.moved_to.clone_from(&target);
+            true
+        };
+        self.change_meta(change).await.map(drop)
+    }
+
     /// Raises the format before the first record with a group is written.
     pub(super) async fn allow_groups(&self) -> Result<(), Error> {
         if self.meta().is_some_and(|meta| meta.format >= GROUPS_FORMAT) {

@@ -118,6 +118,7 @@ fn a_sealed_state_moves_through_all_backends_byte_by_byte() {
     estate.apply();
     let estate = seal(estate);
     estate.ends(0, "state pull copy");
+    shell(&estate, "mv pravo.state original");
 
     for cloud in [Cloud::Azure, Cloud::Google, Cloud::Aws] {
         let site = Site::new(cloud, &[Quirk::ShortPages]);
@@ -130,7 +131,7 @@ fn a_sealed_state_moves_through_all_backends_byte_by_byte() {
         estate.ends(0, "state pull copy");
         shell(
             &estate,
-            "cd pravo.state; for f in *.json */*.json; do cmp $f ../copy/$f; done",
+            "cd original; for f in *.json */*.json; do cmp $f ../copy/$f; done",
         );
     }
 }

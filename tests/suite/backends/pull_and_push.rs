@@ -15,20 +15,18 @@ fn a_state_moves_to_any_store_and_back_byte_by_byte() {
         Site::any(&[]),
     );
     site.keep(&estate);
+    estate.world.shell("mv pravo.state original");
     has(
         &estate.ends(1, "state pull copy"),
         &format!("there is no state at {}", site.location),
     );
-    has(
-        &estate.ends(0, "state push pravo.state"),
-        "2 records written",
-    );
+    has(&estate.ends(0, "state push original"), "2 records written");
     estate.ends(0, "plan -detailed-exitcode");
     estate.ends(0, "state pull copy");
     let same = estate
         .world
         .command("diff")
-        .args(["-r", "-x", "locks", "pravo.state", "copy"])
+        .args(["-r", "-x", "locks", "original", "copy"])
         .status();
     assert!(same.unwrap().success());
     edit(&estate, "a: T");
@@ -114,8 +112,8 @@ fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
     let (estate, server) = (applied("a: T"), Server::start(&[]));
     keep_at(&estate, &server.endpoint(), "");
     has(
-        &estate.ends(0, "plan"),
-        "to move them, run \"pravo state push pravo.state\"",
+        &estate.ends(1, "plan"),
+        "take them along with \"pravo state push pravo.state\"",
     );
     estate.ends(0, "state push pravo.state");
     assert!(

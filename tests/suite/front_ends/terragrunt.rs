@@ -234,9 +234,9 @@ fn advice_in_the_cache_of_a_unit_works_in_the_order_that_terragrunt_gives_its_wo
         assert_eq!(output.status.code(), Some(code), "{line}: {printed}");
         printed
     };
+    run(0, "init");
     run(0, "apply -auto-approve");
 
-    // The note of the file outlasts the cache.
     world.shell("rm -rf terraform.tfstate .terragrunt-cache/a/.pravo");
     let refusal = run(1, "destroy -auto-approve");
     has(

@@ -338,6 +338,7 @@ fn a_root_whose_provider_reads_an_unknown_output_is_not_unchanged() {
         .read("folder/main.tf")
         .replace("\"here\"", "data.terraform_remote_state.net.outputs.id");
     estate.world.write("folder/main.tf", text);
+    estate.ends(0, "init -all");
     estate.ends(0, APPLY);
 
     package(

@@ -80,21 +80,28 @@ fn a_new_value_reaches_its_readers_and_makes_a_saved_plan_stale() {
 }
 
 #[test]
-fn a_bucket_is_asked_for_one_object() {
+fn a_reader_needs_only_one_object_of_a_bucket() {
     let (net, server) = served(&[], "n: T; id: #Output & {value: n.id}");
     net.apply();
     server.store().log.clear();
+    server.fail(|request| {
+        let denial = pravo_test_bucket::Fault::Refuse(403, "AccessDenied");
+        (request.key != "outputs.json").then_some(denial)
+    });
+
     let state = state_at(&server.endpoint(), "");
     let estate = fresh(&format!(
         "net: pravo.#RemoteOutputs & {{state: {state}}}; a: T & {{note: net.outputs.id}}"
     ));
     estate.ends(0, APPLY);
-    let asked: Vec<String> = server
+    server.fail(|_| None);
+    let mut asked: Vec<String> = server
         .store()
         .log
         .drain(..)
         .map(|(request, _)| request)
         .collect();
+    asked.retain(|it| !it.ends_with("meta.json"));
     assert_eq!(asked, ["GET outputs.json"]);
     assert_eq!(
         estate.record("a").unwrap()["attributes"]["note"],

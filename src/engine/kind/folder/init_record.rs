@@ -2,24 +2,21 @@
 //!
 //! The backend is recorded in Terraform's own file in the data directory, which is the one that
 //! people delete to forget it. pravo's file adds the flags and the place, and is void without it.
-//! A note in the folder outlasts both, and shows that an `init` is due.
+//!
+//! `-backend-config` can complete or override a backend block, so the block by itself never says
+//! which state is meant.
 //!
 //! Every command compares the place that the folder names now with the records, so that a changed
 //! backend is never taken for an empty state.
 //!
-//! Read next: `init_record/choice.rs`, and `switch.rs`, which lets `init` change the place.
-
-mod choice;
+//! Read next: `switch.rs`, which lets `init` change the place.
 
 use super::Folder;
 use super::link::stored_file::read_tfstate;
 use super::link::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
-use crate::invocation::write;
-use crate::storage::{IGNORE_FILE, IGNORED};
 use crate::tfstate::TfstateContents;
-use choice::{Choice, Origin, Traces};
 use pravo_model::meta::Dialect;
 use pravo_model::{Diagnostic, Entries, Mode, StateLocation, json};
 use pravo_spec::Settings;
@@ -33,11 +30,20 @@ const OWN_FILE: &str = "pravo-backend.json";
 /// Terraform's file in the data directory.
 const TERRAFORM_FILE: &str = "terraform.tfstate";
 
-/// The one file that `3e36180` kept for all data directories. It has no place.
-const EARLIER_FILE: &str = ".pravo/backend.json";
+/// The command for a backend that pravo can't read or write.
+pub(super) const MIGRATION_BY_OPENTOFU: &str = "\"tofu init -migrate-state\"";
 
-/// The note in the folder that an `init` has run, with whatever data directory.
-const NOTE: &str = ".pravo/initialised";
+/// The way in which pravo's own file came about.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Origin {
+    /// It adds to the backend in Terraform's file, and is void without that.
+    Init,
+    /// It only notes the place that was last used. No `init` has chosen a backend.
+    #[default]
+    #[serde(other)]
+    LastUse,
+}
 
 /// The content of pravo's file. Terraform's has `backend` in the same form.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -58,11 +64,7 @@ pub(super) struct BackendFile {
 #[derive(Clone, Default)]
 pub(super) struct InitRecord {
     pub(super) own: BackendFile,
-    /// True if `own` is the file of an earlier release.
-    pub(super) is_earlier: bool,
     pub(super) terraform: Option<SavedBackend>,
-    /// The origin of pravo's file as it was found, also if it is void.
-    found: Option<Origin>,
 }
 
 /// A place that the folder named before.
@@ -81,16 +83,19 @@ fn place_of(saved: &SavedBackend, context: &Context, workspace: &str) -> Place {
 impl InitRecord {
     pub(super) fn read(context: &Context) -> Result<Self, Error> {
         let mut files = Self::of_terraform(context)?;
-        let mut own = read_file(context, &in_data_directory(context, OWN_FILE))?;
-        if own.is_none() {
-            own = read_file(context, EARLIER_FILE)?;
-            files.is_earlier = own.is_some();
-        }
-
-        files.found = own.as_ref().map(|it| it.origin);
-        let is_void = files.found == Some(Origin::Init) && files.terraform.is_none();
-        files.own = own.filter(|_| !is_void).unwrap_or_default();
+        let own = read_file(context, &in_data_directory(context, OWN_FILE))?;
+        files.own = own.filter(|it| !files.voids(it)).unwrap_or_default();
         Ok(files)
+    }
+
+    /// Returns true if Terraform's file has been deleted since pravo's was written, or if Terraform
+    /// has left a backend in which pravo has had no state.
+    fn voids(&self, own: &BackendFile) -> bool {
+        let Some(theirs) = &self.terraform else {
+            return own.origin == Origin::Init;
+        };
+        let has_left = |it: &Place| it.tfstate.is_none() && it.kind != theirs.kind;
+        own.state.is_none() && own.place.as_ref().is_some_and(has_left)
     }
 
     /// Reads only Terraform's file.
@@ -102,55 +107,10 @@ impl InitRecord {
         })
     }
 
-    /// Notes in the folder that an `init` has begun, unless the folder is read-only.
-    pub(super) fn note_init(context: &Context) {
-        let text = "An init has run in this folder, so its backend block alone chooses no state.\n";
-        for (path, text) in [(IGNORE_FILE, IGNORED), (NOTE, text)] {
-            let path = context.root.join(path);
-            if !path.exists()
-                && let Err(error) = write(&path, text.as_bytes(), 0o666)
-            {
-                return tracing::debug!(%error, "the folder has no note of its init");
-            }
-        }
-    }
-
-    /// Makes sure that it will show if Terraform's record is deleted. Neither its own `init` nor
-    /// that of an earlier release has seen to that.
-    fn rely_on_terraform(&mut self, context: &Context) {
-        Self::note_init(context);
-        if self.found == Some(Origin::EarlierRelease) && !self.is_earlier {
-            self.own.origin = Origin::Init;
-            if let Err(error) = self.save_own(context) {
-                tracing::debug!(%error, "the record of an earlier init stays as it is");
-            }
-        }
-    }
-
-    fn has_init_run(&self, context: &Context) -> bool {
-        let exists = |path: &str| context.files().exists(&context.provider_dir.join(path));
-        let installed = ["providers", "modules"].map(|it| in_data_directory(context, it));
-
-        // Terraform's `init` may leave nothing but its record, and then that was deleted.
-        let usual = context.provider_dir.join(".terraform");
-        let is_emptied = context.files().names(&usual).is_ok_and(|it| it.is_empty());
-
-        // The `init` of earlier releases left no note, but always told git what to ignore.
-        exists(NOTE)
-            || installed.iter().any(|it| exists(it))
-            || is_emptied
-            || self.found.is_none() && exists(IGNORE_FILE)
-    }
-
     /// Returns the settings that pravo's `init` was given, or else those of Terraform's.
     pub(super) fn completion(&self) -> Option<Completion> {
         let flags = self.own.backend.clone().map(Completion::Flags);
         flags.or_else(|| self.terraform.clone().map(Completion::OfTerraform))
-    }
-
-    /// Returns true if the file of an earlier release may belong to another data directory.
-    pub(super) fn is_doubtful(&self, context: &Context) -> bool {
-        self.is_earlier && context.platform.variable("TF_DATA_DIR").is_some()
     }
 
     /// Returns the place that Terraform was initialised for, if it is another one than `now`.
@@ -287,11 +247,17 @@ impl InitRecord {
                 error.add_cause("", Diagnostic::error(text));
             }
         }
+
+        let leave = context.command("init -reconfigure");
+        let is_out_of_reach = place.tfstate.is_none() || now.tfstate.is_none();
+        let migrate = if is_out_of_reach && self.own.state.is_none() {
+            MIGRATION_BY_OPENTOFU.to_owned()
+        } else {
+            context.command("init -migrate-state")
+        };
         error.with_help(format!(
-            "run {} to take the state along, or {} to leave it where it is; repeat any \
-                 -backend-config",
-            context.command("init -migrate-state"),
-            context.command("init -reconfigure")
+            "run {migrate} to take the state along, or {leave} to leave it where it is; repeat any \
+             -backend-config"
         ))
     }
 
@@ -317,9 +283,13 @@ impl InitRecord {
         backend: Option<(SavedBackend, SavedBackend)>,
     ) -> Result<(), Error> {
         let path = in_data_directory(context, TERRAFORM_FILE);
+        let is_same_place = |one: &SavedBackend, other: &SavedBackend| {
+            let [one, other] = [one, other].map(|it| place_of(it, context, "default"));
+            one.has_same_backend(&other)
+        };
         match (backend, &self.terraform) {
-            // Terraform's own checksum covers settings that pravo does not know.
-            (Some((new, _)), Some(old)) if new.has_same_settings(old) => {}
+            // Terraform saves types and a checksum that pravo can't make for every backend.
+            (Some((new, _)), Some(old)) if is_same_place(&new, old) => {}
             (Some((new, flags)), _) => {
                 let file = serde_json::json!({"version": 3, "backend": new});
                 write_record(context, &path, &file, Some(&new))?;
@@ -335,15 +305,15 @@ impl InitRecord {
             (None, None) => {}
         }
 
-        self.own.origin = match self.terraform {
+        self.own.origin = self.origin();
+        self.save_own(context)
+    }
+
+    fn origin(&self) -> Origin {
+        match self.terraform {
             Some(_) => Origin::Init,
             None => Origin::LastUse,
-        };
-        self.save_own(context)?;
-        if self.is_earlier {
-            remove(context, EARLIER_FILE)?;
         }
-        Ok(())
     }
 
     fn save_own(&self, context: &Context) -> Result<(), Error> {
@@ -353,8 +323,8 @@ impl InitRecord {
 }
 
 impl Folder<'_> {
-    /// Fails unless the folder names the place that it was initialised for, or has never been
-    /// initialised.
+    /// Fails unless the folder names the place that it was initialised for. One without a backend
+    /// block needs no `init`.
     pub(crate) fn check_place(&self, settings: &Settings) -> Result<(), Error> {
         let Some(Backend {
             place, position, ..
@@ -366,37 +336,13 @@ impl Folder<'_> {
             return Ok(());
         }
 
-        let mut files = InitRecord::read(self)?;
-        if files.terraform.is_some() {
-            files.rely_on_terraform(self);
-        }
-        if files.is_doubtful(self) {
-            self.warn_once(format!(
-                "{EARLIER_FILE} names {place} for every TF_DATA_DIR; run {} once for each",
-                self.command("init -backend-config")
-            ));
-        }
-        let choice = choice::choose(Traces {
-            has_backend_block: position.is_some(),
-            has_terraform_record: files.terraform.is_some(),
-            own_record: files.found,
-            has_init_run: files.has_init_run(self),
-        });
-
+        let files = InitRecord::read(self)?;
         let error = match files.former_place(self, place, Some(&settings.state))? {
             Some(former) => files.refusal(self, &former, place),
             // A saved plan names its state, and is stale in any other.
             None if self.planned.is_some() => return Ok(()),
-            None => match choice {
-                Choice::Recorded => return Ok(()),
-                Choice::OfBlock => {
-                    self.warn_once(format!(
-                        "no init has run here, so the state is {place}, as the backend block says"
-                    ));
-                    return Ok(());
-                }
-                Choice::NeedsInit => self.needs_init(),
-            },
+            None if position.is_none() || files.terraform.is_some() => return Ok(()),
+            None => self.needs_init(),
         };
         Err(Error::Specification(vec![error.at(position.as_ref())]))
     }
@@ -426,15 +372,11 @@ impl Folder<'_> {
             files.own.place = Some(backend.place.clone());
             files.own.state = Some(state.clone());
             files.own.dialect = dialect;
-            files.own.origin = match files.found {
-                _ if files.terraform.is_some() => Origin::Init,
-                Some(Origin::EarlierRelease) => Origin::EarlierRelease,
-                _ => Origin::LastUse,
-            };
+            files.own.origin = files.origin();
 
             // The JSON forms are compared, because they leave out the credentials.
             let is_unchanged = json::pretty(&files.own) == before;
-            if is_unchanged || files.is_doubtful(self) || self.options.state_file.is_some() {
+            if is_unchanged || self.options.state_file.is_some() {
                 return Ok(());
             }
             files.save_own(self)

@@ -6,7 +6,7 @@
 use super::link::pointer::StatePointer;
 use crate::backend::{local_file, server};
 use crate::context::{Context, UpstreamState, name_of};
-use crate::storage::RemoteStateError;
+use crate::storage::{RemoteStateError, refuse_moved};
 use crate::tfstate::version_of;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{OutputNames, PublishedOutputs, StateLocation, Type, json};
@@ -179,6 +179,7 @@ fn manager_of(
     let Some(meta) = context.storage.foreign_meta(&location)? else {
         return pointer.map_or(Ok(Manager::Terraform), |it| Err(it.out_of_reach(place)));
     };
+    refuse_moved(&location, &meta)?;
     let Some(sync) = meta.terraform else {
         return Ok(Manager::Cue(location));
     };

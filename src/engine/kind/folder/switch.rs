@@ -4,7 +4,7 @@
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
-use super::init_record::{BackendFile, FormerPlace, InitRecord};
+use super::init_record::{FormerPlace, InitRecord, MIGRATION_BY_OPENTOFU};
 use super::link::compare::read_if_changed;
 use super::link::stored_file::read_tfstate;
 use super::link::take_over::sync_of;
@@ -41,7 +41,6 @@ pub(super) fn initialise(
 ) -> Result<Vec<Place>, Error> {
     let mut moved = Vec::new();
     let change = options.backend_change;
-    InitRecord::note_init(context);
     if change == BackendChange::Ignore && options.backend.is_none() {
         return Ok(moved);
     }
@@ -82,7 +81,7 @@ pub(super) fn initialise(
         (BackendChange::Reconfigure, _) => switch.leave(former.as_ref(), &place),
         (BackendChange::MigrateState, _) => {
             let old = former.map_or_else(|| place.clone(), |it| it.place);
-            moved = switch.migrate(&old.reachable_from(&place))?;
+            moved = switch.migrate(&old.reachable_from(&place), &place)?;
         }
     }
 
@@ -112,21 +111,10 @@ impl Switch<'_> {
         Ok(true)
     }
 
-    fn former_place(&mut self, now: &Place) -> Result<Option<FormerPlace>, Error> {
-        let mut before = self.before.clone();
-        if before.is_earlier {
-            before.own.place = self.place(&before).ok();
-
-            // New settings for one data directory say nothing about a file that all of them shared.
-            let is_other = |place: &Place| !place.has_same_backend(now);
-            if before.is_doubtful(self.context) && before.own.place.as_ref().is_none_or(is_other) {
-                before.own = BackendFile::default();
-                self.after.is_earlier = false;
-            }
-        }
-
+    fn former_place(&self, now: &Place) -> Result<Option<FormerPlace>, Error> {
         let settings = self.settings(&self.after, &now.workspace).ok();
-        before.former_place(self.context, now, settings.as_ref().map(|it| &it.state))
+        self.before
+            .former_place(self.context, now, settings.as_ref().map(|it| &it.state))
     }
 
     /// Leaves the old state where it is. If it has no digest of its place yet, it gets one now, so
@@ -152,7 +140,7 @@ impl Switch<'_> {
     }
 
     /// Takes the states of all workspaces along. Each step can be repeated after a failure.
-    fn migrate(&mut self, old: &Place) -> Result<Vec<Place>, Error> {
+    fn migrate(&mut self, old: &Place, new: &Place) -> Result<Vec<Place>, Error> {
         let mut workspaces = BTreeSet::from(["default".to_owned(), old.workspace.clone()]);
         if let Some(tfstate) = &old.tfstate {
             workspaces.extend(in_backend(self.context, tfstate)?);
@@ -174,6 +162,7 @@ impl Switch<'_> {
         }
 
         if migrations.is_empty() {
+            self.refuse_backend_out_of_reach(old, new)?;
             self.refuse_unknown_origin(old)?;
         }
 
@@ -186,6 +175,23 @@ impl Switch<'_> {
         }
         self.after.own.state = None;
         Ok(moved)
+    }
+
+    /// Fails if only Terraform can move the file. That needs its record of the old backend, which
+    /// therefore stays.
+    fn refuse_backend_out_of_reach(&self, old: &Place, new: &Place) -> Result<(), Error> {
+        let problem = match (&old.tfstate, &new.tfstate) {
+            _ if old.has_same_backend(new) => return Ok(()),
+            (None, _) => format!("pravo can't read {old}"),
+            (_, None) => format!("pravo can't write to {new}"),
+            (Some(_), Some(_)) => return Ok(()),
+        };
+        let error = Diagnostic::error(format!("the state is not migrated: {problem}"));
+        let help = format!(
+            "run {MIGRATION_BY_OPENTOFU}, or that of Terraform, and then {}",
+            self.context.command("init")
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     /// Fails if the state may lie at a location that this checkout has never seen. A server has no

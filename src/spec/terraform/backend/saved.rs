@@ -85,11 +85,6 @@ impl SavedBackend {
         forms.any(|it| self.hash == Some(it.hash_of(block)))
     }
 
-    /// Returns true if both set the same settings to the same values, however those are typed.
-    pub fn has_same_settings(&self, other: &Self) -> bool {
-        self.kind == other.kind && are_same_objects(&self.config, &other.config)
-    }
-
     /// Returns false only if each setting is known to be harmless.
     pub fn may_hold_secret(&self, host: &dyn Host) -> bool {
         let settings = self.entries();
@@ -145,21 +140,50 @@ fn value_text(written: &Value, saved: &Value) -> String {
     }
 }
 
-/// A flag gives every value as a string, and Terraform saves it with the type of its setting.
-fn are_same(one: &Value, other: &Value) -> bool {
-    match (one, other) {
-        (Value::Object(one), Value::Object(other)) => are_same_objects(one, other),
+/// A flag gives every value as a string, and Terraform saves it with the type of its setting. That
+/// may be a set, whose strings it sorts.
+fn are_same(written: &Value, saved: &Value) -> bool {
+    match (written, saved) {
+        (Value::Object(written), Value::Object(saved)) => are_same_objects(written, saved),
         (Value::String(text), typed @ (Value::Bool(_) | Value::Number(_)))
         | (typed @ (Value::Bool(_) | Value::Number(_)), Value::String(text)) => {
             text.parse::<Value>().is_ok_and(|it| it == *typed)
         }
-        _ => one == other,
+        (Value::Array(written), Value::Array(saved)) => {
+            let set = BTreeSet::from_iter(written.iter().map(Value::as_str));
+            written == saved
+                || !set.contains(&None) && set.into_iter().eq(saved.iter().map(Value::as_str))
+        }
+        _ => written == saved,
     }
 }
 
-fn are_same_objects(one: &Map<String, Value>, other: &Map<String, Value>) -> bool {
-    one.keys().chain(other.keys()).all(|name| {
-        let [one, other] = [one, other].map(|it| it.get(name).unwrap_or(&Value::Null));
-        are_same(one, other)
+fn are_same_objects(written: &Map<String, Value>, saved: &Map<String, Value>) -> bool {
+    written.keys().chain(saved.keys()).all(|name| {
+        let [written, saved] = [written, saved].map(|it| it.get(name).unwrap_or(&Value::Null));
+        are_same(written, saved)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_block_is_recognised_however_it_orders_a_set() {
+        let saved_as = |ids: Value| SavedBackend {
+            kind: "s3".to_owned(),
+            config: json!({"forbidden_account_ids": ids})
+                .as_object()
+                .unwrap()
+                .clone(),
+            hash: None,
+        };
+        let sorted = saved_as(json!(["1", "2"])).entries();
+        let saved = SavedBackend::of_block("s3", &sorted, &sorted, Dialect::OpenTofu);
+
+        assert!(saved.is_of_block(&saved_as(json!(["2", "1", "2"])).entries()));
+        assert!(!saved.is_of_block(&saved_as(json!(["2", "3"])).entries()));
+    }
 }

@@ -60,6 +60,7 @@ fn a_cut_estate_ends_with_the_objects_of_the_uncut_one() {
             design.edit(dice, edits);
             println!("seed {seed}: {design:?}");
             design.write(&cut);
+            cut.ends(0, "init -all");
             design.uncut().write(&uncut);
 
             deletes += converge(&cut, &mut ours);

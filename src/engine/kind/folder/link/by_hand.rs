@@ -104,6 +104,9 @@ impl Folder<'_> {
             })?;
         }
 
+        if prefer.is_some() {
+            self.storage.mark_as_in_use(&settings.state)?;
+        }
         let dialect = file.dialect.or(sync.dialect());
         self.register_state(
             backend,

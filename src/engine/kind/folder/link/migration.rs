@@ -53,6 +53,7 @@ impl Folder<'_> {
             }
             _ => None,
         };
+        let mut left = None;
         match source {
             Source::State(location) if self.state_id(&location) == self.state_id(&target) => {}
             Source::State(location) => {
@@ -64,6 +65,8 @@ impl Folder<'_> {
                 self.warn(&format!(
                     "{location} was copied to {target}; delete it once nobody uses it any more"
                 ));
+                self.storage.mark_as_in_use(&target)?;
+                left = Some(location);
             }
             Source::File(mut file) => {
                 let state = self.storage.open(&target)?;
@@ -107,6 +110,9 @@ impl Folder<'_> {
 
         let bound = self.storage.open_as_stored(&target)?;
         self.shelter_state(&backend, self.publishing(&backend, &bound));
+        if let Some(left) = left {
+            self.storage.mark_as_moved(&left, &target);
+        }
         Ok(())
     }
 
