@@ -62,6 +62,7 @@ fn a_cut_estate_ends_with_the_objects_of_the_uncut_one() {
             design.write(&cut);
             cut.ends(0, "init -all");
             design.uncut().write(&uncut);
+            uncut.ends(0, "init -all");
 
             deletes += converge(&cut, &mut ours);
             apply_alone(&uncut, &mut theirs);
