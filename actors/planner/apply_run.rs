@@ -203,6 +203,7 @@ async fn apply_part(
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
         claim: NewestClaim::of(context, &plan, forced_changes.as_ref(), is_saved),
+        planned_commit: since_saved::PlannedCommit::of(context, &plan, forced_changes.as_ref()),
         forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
@@ -278,6 +279,8 @@ struct ApplyRun<'a> {
     /// The changes that it makes only because of `-replace`.
     forced_changes: Option<ForcedChanges>,
     claim: Option<NewestClaim<'a>>,
+    /// The commit of the plan, which matters if that was saved.
+    planned_commit: Option<since_saved::PlannedCommit<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,
     neighbours: Neighbours,

@@ -6,9 +6,11 @@
 
 use super::updates::may_change_objects;
 use super::{ApplyRun, pushes};
+use crate::planner::context::RunContext;
+use crate::planner::others;
 use crate::run::RunError;
 use crate::trunk::{CommitRelation, JobOrder};
-use pravo_model::transaction::short_hash;
+use pravo_model::transaction::{ForcedChanges, short_hash};
 use pravo_model::{Action, CommandHints, Status, Time, TouchedNode, Transaction, TransactionId};
 use pravo_plan::Plan;
 use std::collections::BTreeSet;
@@ -23,13 +25,16 @@ pub(super) struct PlannedCommit<'a> {
 }
 
 impl<'a> PlannedCommit<'a> {
-    /// Returns `None` if the plan was made outside of git, or if `-base`, `-sequence` or
-    /// `-allow-older` orders it.
+    /// Returns `None` if the plan has no edits, if it was made outside of git, or if `-base`,
+    /// `-sequence` or `-allow-older` orders it.
     pub(super) fn of(
-        job_order: JobOrder<'a>,
+        context: &'a RunContext,
         plan: &Plan,
-        command_hints: &'a CommandHints,
+        forced_changes: Option<&ForcedChanges>,
     ) -> Option<Self> {
+        let has_edits = others::has_edits(plan, forced_changes);
+        let job_order = context.job_order().filter(|_| has_edits)?;
+
         let seen = &plan.seen;
         let is_of_branch = !seen.is_whole && !seen.is_selected && !seen.is_all_merged_work;
         let is_ordered = is_of_branch || job_order.has_number() || job_order.trunk.allows_older;
@@ -37,7 +42,7 @@ impl<'a> PlannedCommit<'a> {
         Some(Self {
             job_order,
             hash: commit.hash.clone(),
-            command_hints,
+            command_hints: &context.graph.spelling.command_hints,
         })
     }
 
@@ -68,15 +73,27 @@ impl ApplyRun<'_> {
         let applies = self.applies_since_plan().await?;
         self.refuse_second_copy(&applies)?;
         pushes::refuse_if_other_push_applied(self.context, &self.plan, &applies)?;
-
-        // The mark of the newest job has the commits whose whole plans were applied.
-        if let Some(planned) = self.claim.as_ref().and_then(|it| it.planned_commit()) {
-            let parts = applies.iter().filter(|it| it.is_selected);
-            for commit in BTreeSet::from_iter(parts.filter_map(pushes::commit_of)) {
-                planned.check(commit)?;
-            }
-        }
+        self.refuse_other_commit(&applies)?;
         Ok(!applies.is_empty() || self.plan.seen.log_start.is_none())
+    }
+
+    /// Fails if the plan may not follow the commit of one of the applies.
+    fn refuse_other_commit(&self, applies: &[Transaction]) -> Result<(), RunError> {
+        let Some(planned) = &self.planned_commit else {
+            return Ok(());
+        };
+
+        // The mark of the newest job has the commits whose whole plans were applied. A job without
+        // a repository does not read that mark.
+        let reads_mark = self.claim.is_some();
+        let is_unchecked = |it: &&Transaction| it.is_selected || !reads_mark && it.branch.is_none();
+        let commits = applies
+            .iter()
+            .filter(is_unchecked)
+            .filter_map(pushes::commit_of);
+        BTreeSet::from_iter(commits)
+            .into_iter()
+            .try_for_each(|it| planned.check(it))
     }
 
     /// Returns the other applies that had not ended when the plan began, the newest first.

@@ -50,15 +50,10 @@ impl<'a> NewestClaim<'a> {
         is_saved: bool,
     ) -> Option<Self> {
         let mut claim = Self::new(context.job_order()?, plan, forced_changes)?;
-        if is_saved && claim.has_edits {
-            let hints = &context.graph.spelling.command_hints;
-            claim.planned_commit = PlannedCommit::of(claim.job_order, plan, hints);
+        if is_saved {
+            claim.planned_commit = PlannedCommit::of(context, plan, forced_changes);
         }
         Some(claim)
-    }
-
-    pub(super) fn planned_commit(&self) -> Option<&PlannedCommit<'a>> {
-        self.planned_commit.as_ref()
     }
 
     fn new(

@@ -10,12 +10,13 @@
 //! imports its file.
 
 use super::cue::{self, locations};
+use super::folder::link::take_over::sync_of;
 use crate::backend::local_file;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{FileBehind, TfstateContents};
 use pravo_model::text::one_line;
-use pravo_model::{Diagnostic, Severity};
+use pravo_model::{Diagnostic, Severity, TransactionKind};
 use pravo_seal::Sealed;
 use pravo_spec::{Declarations, Settings};
 use pravo_store::State;
@@ -163,6 +164,17 @@ impl Context {
             StateStatus::Absent if access == StateAccess::Check => {
                 return Err(nothing_to_check(self, settings));
             }
+            StateStatus::Current
+                if access == StateAccess::Check && self.is_only_planned(&stored.state)? =>
+            {
+                return Err(nothing_to_check(self, settings));
+            }
+            StateStatus::Current if access == StateAccess::Export => {
+                if let Some((folder, backend)) = linked {
+                    folder.require_all_records(backend, &stored.state)?;
+                }
+                None
+            }
             StateStatus::Absent | StateStatus::Current => None,
             StateStatus::OnlyTfstate(file) | StateStatus::FileAhead(file) => Some(*file),
             StateStatus::FileBehind(behind) => {
@@ -182,6 +194,15 @@ impl Context {
                 Ok(stored)
             }
         }
+    }
+
+    /// Returns true for a state that a plan in CUE has begun, and nothing else has changed.
+    fn is_only_planned(&self, state: &State) -> Result<bool, Error> {
+        if sync_of(state).is_some() || self.storage.has_records(state)? {
+            return Ok(false);
+        }
+        let log = self.wait(async { state.transactions(usize::MAX).await?.into_whole() })?;
+        Ok(log.iter().all(|it| it.kind == TransactionKind::Plan))
     }
 
     /// Fails unless the operation only shows the records.
@@ -212,7 +233,7 @@ fn has_moved(context: &Context, settings: &Settings, target: &str) -> Diagnostic
     ));
     let way_back = if context.is_folder() {
         format!(
-            "bring it back with {}, or go on from the old records with {}",
+            "bring it back from there with {}, or go on from the old records with {}",
             context.command("init -migrate-state"),
             context.command("state import-tfstate -prefer=pravo")
         )

@@ -148,7 +148,8 @@ fn may_exist(context: &Context, location: &StateLocation) -> bool {
     }
 }
 
-/// Returns true unless today's text gives the tags of a note another location than this one.
+/// Returns true unless today's text gives the tags of a note another location than this one. The
+/// tags of a state without a note are not known, so it may belong to any location that is new.
 fn leads_to(context: &Context, used: &UsedLocation, location: &StateLocation) -> bool {
     if used.tags == context.tags {
         return true;
@@ -157,7 +158,10 @@ fn leads_to(context: &Context, used: &UsedLocation, location: &StateLocation) ->
     let mut with_tags = context.for_quiet_run(&BTreeMap::new());
     with_tags.storage.invocation.tags.clone_from(&used.tags);
     match with_tags.kind.early_settings(&with_tags) {
-        Ok(settings) => context.state_id(&settings.state) == context.state_id(location),
+        Ok(settings) if is_noted(context, &used.location) => {
+            context.state_id(&settings.state) == context.state_id(location)
+        }
+        Ok(settings) => context.state_id(&settings.state) != context.state_id(&used.location),
         Err(_) => true,
     }
 }
@@ -186,7 +190,10 @@ fn ways_out(context: &Context, old: &StateLocation) -> String {
     } else {
         format!("move {old} out of the root")
     };
-    format!("take them along with {take}; to start empty instead, {forget}")
+    format!(
+        "if this root is a copy for another environment, or has to start empty, {forget}; if its \
+         state has moved, take the records along with {take}"
+    )
 }
 
 fn is_noted(context: &Context, location: &StateLocation) -> bool {

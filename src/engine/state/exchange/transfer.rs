@@ -28,6 +28,12 @@ impl State {
         if !self.exists() {
             return Ok(None);
         }
+        if let Some(folder) = self.context.folder()
+            && let Some(backend) = self.context.settings()?.backend
+        {
+            folder.require_all_records(&backend, &self.state)?;
+        }
+
         let version = pulled_version(&self.context, &self.state)?;
         ExportContents::read(&self.context, &self.state, version)?
             .text(&self.context)

@@ -42,7 +42,7 @@ impl Folder<'_> {
             .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
         let place = backend.place.tfstate.as_ref();
         let is_expected =
-            place.is_some_and(|it| needs_file(self.publishing(backend, &state), it, &sync));
+            place.is_some_and(|it| needs_file(self.publishing_so_far(backend, &state), it, &sync));
         let mut file = match read_named(self, backend, path)? {
             Some(file) => file,
             None if prefer.is_some() && is_expected => empty_file(&state, &sync),

@@ -29,6 +29,16 @@ pub(super) fn is_resource(record: &Record) -> bool {
 }
 
 impl Folder<'_> {
+    /// Like [`Self::refuse_lost_records`], for a command that has not read the records.
+    pub(crate) fn require_all_records(
+        &self,
+        backend: &Backend,
+        state: &State,
+    ) -> Result<(), Error> {
+        let records = self.wait(state.records())?;
+        self.refuse_lost_records(backend, state, records.values().map(|it| &it.value))
+    }
+
     /// Fails if the `records` lack a resource of Terraform's file that no command has removed.
     pub(crate) fn refuse_lost_records<'a>(
         &self,

@@ -10,6 +10,7 @@ use crate::kind::folder::Folder;
 use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
+use pravo_model::text::one_line;
 use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::terraform::{Backend, Place, Tfstate};
 use pravo_store::{Overwrite, State};
@@ -41,6 +42,11 @@ impl Folder<'_> {
             target,
         } = migration;
         self.require_named_state(&backend)?;
+        if let Source::State(location) = &source
+            && self.has_arrived(location, &target)?
+        {
+            return Ok(());
+        }
 
         let newer = match &source {
             Source::State(location) if !old.has_same_backend(&backend.place) => {
@@ -48,6 +54,11 @@ impl Folder<'_> {
                 let newer = self.newer_file(&old, &state)?;
                 if newer.is_none() {
                     self.refuse_copy_without_file(&old, &backend.place, &state)?;
+                    let former = Backend {
+                        place: old.clone(),
+                        ..backend.clone()
+                    };
+                    self.require_all_records(&former, &state)?;
                 }
                 newer
             }
@@ -114,6 +125,28 @@ impl Folder<'_> {
             self.storage.mark_as_moved(&left, &target);
         }
         Ok(())
+    }
+
+    /// Returns true if another checkout has already taken a state to the target. Fails if it has
+    /// taken it elsewhere, since the records that were left behind are out of date.
+    fn has_arrived(&self, source: &StateLocation, target: &StateLocation) -> Result<bool, Error> {
+        let left = self.storage.open_as_stored(source)?;
+        let Some(moved_to) = left.meta().and_then(|it| it.moved_to.as_deref()) else {
+            return Ok(false);
+        };
+        let found = self.storage.open_as_stored(target)?;
+        if found.meta().is_some_and(|it| it.moved_to.is_none()) && found.lineage() == left.lineage()
+        {
+            return Ok(true);
+        }
+
+        let error = Diagnostic::error(format!("{source} has moved to {}", one_line(moved_to)));
+        let help = format!(
+            "name that place in the configuration and run {}; migrate from there if the state has \
+             to move again",
+            self.command("init -reconfigure")
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     /// Returns the error for an encrypted file that has no state of pravo yet. None can be sealed

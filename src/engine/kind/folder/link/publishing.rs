@@ -22,6 +22,16 @@ impl Folder<'_> {
         decide::publishing(self.publishing_facts(backend, state))
     }
 
+    /// Returns how a state has published until now. A wish for a seal ends that, but does not
+    /// explain a file that is missing.
+    pub(super) fn publishing_so_far(&self, backend: &Backend, state: &State) -> Publishing {
+        let facts = self.publishing_facts(backend, state);
+        decide::publishing(PublishingFacts {
+            has_secrets: facts.has_secrets && facts.remembered.is_none(),
+            ..facts
+        })
+    }
+
     /// Returns true if a state that is new at this place publishes its records unasked.
     pub(super) fn publishes_when_new(&self, backend: &Backend, state: &State) -> bool {
         let facts = PublishingFacts {
@@ -140,7 +150,10 @@ impl Folder<'_> {
         let apply = self.command("apply");
         match self.status_of(backend, settings, state, StateAccess::Show, false) {
             Ok(StateStatus::Absent) => {}
-            Ok(StateStatus::Current) => self.warn_of_notice(backend, state),
+            Ok(StateStatus::Current) => {
+                self.require_all_records(backend, state)?;
+                self.warn_of_notice(backend, state);
+            }
             Ok(StateStatus::OnlyTfstate(_)) => self.warn(&format!(
                 "the resources are still only in Terraform's file; keep it until {apply} has \
                  migrated them"

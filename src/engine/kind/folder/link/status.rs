@@ -98,7 +98,9 @@ impl Folder<'_> {
         let (file, is_missing) = match early.map_or_else(|| compare(self, place, sync), Ok)? {
             TfstateStatus::Known => return Ok(StateStatus::Current),
             TfstateStatus::New(file) => (*file, false),
-            TfstateStatus::Missing if needs_file(self.publishing(backend, state), place, sync) => {
+            TfstateStatus::Missing
+                if needs_file(self.publishing_so_far(backend, state), place, sync) =>
+            {
                 (empty_file(state, sync), true)
             }
             TfstateStatus::Missing if sync.imported().is_some() || sync.has_changes() => {
