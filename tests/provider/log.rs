@@ -7,6 +7,7 @@ use pravo_proto::value;
 use serde_json::{Value, json};
 use std::fs::OpenOptions;
 use std::io::Write;
+use std::path::Path;
 
 /// Notes a call with what it said.
 pub(crate) fn note(call: &str, mut said: Value) {
@@ -15,6 +16,11 @@ pub(crate) fn note(call: &str, mut said: Value) {
     };
     said["call"] = call.into();
     said["pid"] = std::process::id().into();
+    append(Path::new(&path), &said);
+}
+
+/// Adds a line to a log.
+pub(crate) fn append(path: &Path, said: &Value) {
     let log = OpenOptions::new().create(true).append(true).open(path);
     // One write, so that the lines of several processes do not mix.
     let line = format!("{said}\n");

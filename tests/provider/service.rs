@@ -1,5 +1,6 @@
 //! The calls of the provider.
 
+use crate::cloud::Cloud;
 use crate::kinds::{self, fill};
 use crate::log::{Watch, meta, note, sent};
 use crate::script::{Rule, rule, shown, value as written};
@@ -355,6 +356,9 @@ impl Provider for Service {
         );
         let rule = rule_of("read", &state);
         self.obey(&rule).await?;
+        if let Some(cloud) = Cloud::get() {
+            state = cloud.read(state);
+        }
         let mut private = request.private;
         let mut found = identity(8);
         if kind == "fake_thing" {
@@ -411,6 +415,9 @@ impl Provider for Service {
         if let (Data::Map(entries), Some(mode)) = (&mut planned, DEFAULT_MODE.get()) {
             entries.insert("mode".to_owned(), mode.as_str().into());
         }
+        if Cloud::get().is_some() {
+            planned = Cloud::plan(&prior, planned);
+        }
         let renamed =
             !prior.is_null() && !proposed.is_null() && prior.get("name") != proposed.get("name");
         let replace = rule.replace.iter().map(|name| path(name));
@@ -453,7 +460,7 @@ impl Provider for Service {
         let about = if config.is_null() { &prior } else { &config };
         let name = about.get("name").and_then(Data::as_str).unwrap_or_default();
         let watch = Watch::new("apply", name);
-        let rule = rule_of("apply", about);
+        let mut rule = rule_of("apply", about);
         self.obey(&rule).await?;
         watch.end();
         let made = |kind: &Type| match kind {
@@ -471,6 +478,11 @@ impl Provider for Service {
                 seen(&request, &config)
             };
             entries.insert("seen".to_owned(), seen.into());
+        }
+        if let Some(cloud) = Cloud::get() {
+            let changed = cloud.change(&prior, state, &config).await;
+            rule.error = changed.as_ref().err().map(ToString::to_string);
+            state = changed.unwrap_or_else(|_| prior.clone());
         }
         Ok(Response::new(wire::apply_resource_change::Response {
             new_state: write(&rule, state, &object),
@@ -531,7 +543,11 @@ impl Provider for Service {
         );
         let rule = rule_of("data", &config);
         self.obey(&rule).await?;
-        let found = fill(&schema.block, &config, &Data::is_null, &|_| "found".into());
+        let answer = match (Cloud::get(), config.get("name")) {
+            (Some(_), Some(name)) => name.clone(),
+            _ => "found".into(),
+        };
+        let found = fill(&schema.block, &config, &Data::is_null, &|_| answer.clone());
         Ok(Response::new(wire::read_data_source::Response {
             state: write(&rule, found, &object),
             diagnostics: complaints(&rule),
@@ -555,7 +571,11 @@ impl Provider for Service {
         let config = read(request.into_inner().config.as_ref(), &object)?;
         note("open", json!({}));
         let rule = rule_of("open", &config);
-        let found = fill(&schema.block, &config, &Data::is_null, &|_| "open".into());
+        let answer: Data = match Cloud::get() {
+            Some(cloud) => format!("hush-{}", cloud.next_number()).into(),
+            None => "open".into(),
+        };
+        let found = fill(&schema.block, &config, &Data::is_null, &|_| answer.clone());
         Ok(Response::new(wire::open_ephemeral_resource::Response {
             result: write(&rule, found, &object),
             private: Some(vec![1]),

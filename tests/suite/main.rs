@@ -23,6 +23,7 @@ mod roots;
 mod saved_plans;
 mod sealed;
 mod secrets;
+mod stories;
 mod support;
 mod test_command;
 mod tfstate;

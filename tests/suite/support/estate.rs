@@ -38,11 +38,16 @@ pub(crate) struct Estate {
 impl Estate {
     /// A plugin that is run as it lies there, with whatever version.
     pub(crate) fn new(protocol: &'static str, resources: &str) -> Self {
+        Self::empty(protocol).begun(resources)
+    }
+
+    /// Like [`Self::new`], without a root.
+    pub(crate) fn empty(protocol: &'static str) -> Self {
         let config = "dev_overrides { \"acme/test\" = \"plugins\" }";
         let estate = Self::with(protocol, config);
         let link = estate.world.dir.join("plugins/terraform-provider-test");
         std::os::unix::fs::symlink(provider(), link).unwrap();
-        estate.begun(resources)
+        estate
     }
 
     /// A plugin with a version, which the lock file names.

@@ -1,0 +1,177 @@
+//! Draws stories that cross features, plays them with the real program, and judges each command.
+//!
+//! `PRAVO_SEEDS=FIRST-LAST` chooses the stories. `script.rs` says what a story is, and `judge.rs`
+//! what has to hold.
+
+mod address;
+mod cue;
+mod draw;
+mod evidence;
+mod exclusions;
+mod features;
+mod hcl;
+mod judge;
+mod play;
+mod refusals;
+mod root;
+mod script;
+mod workplace;
+
+use exclusions::EXCLUSIONS;
+use play::{Finding, Outcome, play};
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
+use script::Story;
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// The number of stories without `PRAVO_SEEDS`.
+const SEEDS: u64 = 50;
+
+/// A story mostly waits for the programs that it starts.
+const THREADS: usize = 4;
+
+/// A failure is printed as it is once it has shrunk for this long.
+const TIME_TO_SHRINK: Duration = Duration::from_secs(120);
+
+fn seeds() -> RangeInclusive<u64> {
+    let Ok(range) = std::env::var("PRAVO_SEEDS") else {
+        return 1..=SEEDS;
+    };
+    let (first, last) = range.split_once('-').unwrap_or((&range, &range));
+    first.parse().unwrap()..=last.parse().unwrap()
+}
+
+fn drawn(seed: u64) -> impl ValueTree<Value = Story> {
+    let mut runner = TestRunner::new(Config {
+        rng_seed: RngSeed::Fixed(seed),
+        ..Config::default()
+    });
+    draw::story().new_tree(&mut runner).unwrap()
+}
+
+/// Returns the finding of a story, unless it is an open bug.
+fn failure(outcome: &Outcome) -> Option<&Finding> {
+    outcome.finding.as_ref().filter(|it| it.open_bug.is_none())
+}
+
+/// Returns the plainest story that was found to break the same invariant as that of a seed.
+fn shrink(seed: u64, mut outcome: Outcome) -> (Story, Outcome) {
+    let broken = |outcome: &Outcome| failure(outcome).map(|it| it.violation.invariant);
+    let mut tree = drawn(seed);
+    let mut story = tree.current();
+    let started = Instant::now();
+
+    let mut has_next = tree.simplify();
+    while has_next && started.elapsed() < TIME_TO_SHRINK {
+        let tried = play(&tree.current());
+        has_next = if broken(&tried) == broken(&outcome) {
+            (story, outcome) = (tree.current(), tried);
+            tree.simplify()
+        } else {
+            tree.complicate()
+        };
+    }
+    (story, outcome)
+}
+
+fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
+    let seeds = Mutex::new(seeds);
+    let next_seed = || seeds.lock().unwrap().next();
+    let outcomes = Mutex::new(BTreeMap::new());
+
+    std::thread::scope(|scope| {
+        for _ in 0..THREADS {
+            scope.spawn(|| {
+                while let Some(seed) = next_seed() {
+                    let outcome = play(&drawn(seed).current());
+                    outcomes.lock().unwrap().insert(seed, outcome);
+                }
+            });
+        }
+    });
+    outcomes.into_inner().unwrap()
+}
+
+fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
+    let steps = Vec::from_iter(outcomes.values().flat_map(|it| &it.features));
+    let never_met = features::never_met(&steps);
+    let mut lines = Vec::from_iter(never_met.iter().map(|it| format!("never met: {it}")));
+
+    let mut open_bugs = BTreeMap::<_, Vec<_>>::new();
+    for (seed, outcome) in outcomes {
+        let Some(Finding {
+            violation,
+            open_bug,
+        }) = &outcome.finding
+        else {
+            continue;
+        };
+        match open_bug {
+            Some(name) => open_bugs.entry(name).or_default().push(seed),
+            None => lines.push(format!("seed {seed} fails: {violation:?}")),
+        }
+    }
+    for (name, seeds) in open_bugs {
+        lines.push(format!("open bug {name}: seeds {seeds:?}"));
+    }
+
+    lines.push(format!(
+        "{} stories, {:.0} in a minute, {} failed. {} of {} steps were refused. {} pairs of \
+         features never met.",
+        outcomes.len(),
+        outcomes.len() as f64 * 60.0 / time.as_secs_f64(),
+        outcomes.values().filter_map(failure).count(),
+        outcomes.values().map(|it| it.refused).sum::<usize>(),
+        steps.len(),
+        never_met.len()
+    ));
+    lines.join("\n")
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn random_stories_keep_the_invariants() {
+    let started = Instant::now();
+    let outcomes = play_all(seeds());
+    let counts = counts(&outcomes, started.elapsed());
+
+    let mut outcomes = outcomes.into_iter();
+    if let Some((seed, outcome)) = outcomes.find(|(_, it)| failure(it).is_some()) {
+        let (story, outcome) = shrink(seed, outcome);
+        panic!(
+            "{}\n{:?}\n\nSave this story of seed {seed} in tests/suite/stories/scripts:\n{}\n\n\
+             {counts}",
+            outcome.transcript,
+            outcome.finding.unwrap().violation,
+            serde_json::to_string(&story).unwrap()
+        );
+    }
+    println!("{counts}");
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn each_script_passes_or_shows_the_open_bug_of_its_name() {
+    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
+    let mut unproven = Vec::from_iter(EXCLUSIONS.iter().map(|it| it.name));
+
+    for entry in std::fs::read_dir(scripts).unwrap() {
+        let path = entry.unwrap().path();
+        let story = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        let outcome = play(&story);
+
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        let expected = unproven.extract_if(.., |it| *it == name).next();
+        assert_eq!(
+            outcome.finding.as_ref().map(|it| it.open_bug),
+            expected.map(Some),
+            "{name}\n{}\n{:?}",
+            outcome.transcript,
+            outcome.finding.as_ref().map(|it| &it.violation)
+        );
+    }
+    assert_eq!(unproven, [""; 0], "these open bugs have no script");
+}

@@ -1,0 +1,182 @@
+//! Writes a root in CUE.
+
+use super::root::{Resource, Root};
+use super::script::{Lifecycle, Shape, Via};
+
+const HEAD: &str = r#"package main
+
+import "strings"
+import "pravo.dev/pravo"
+import "pravo.dev/providers/acme/test"
+
+_join: strings.Join
+$test: test.#Provider & {endpoint: "here", token: "t"}"#;
+
+const CALL: &str = r#"package main
+
+import "pravo.dev/pravo"
+import "pravo.dev/modules/folder"
+
+$settings: modules: folder: source: "./app"
+app: folder.#Module"#;
+
+/// Returns a root that calls the folder `app`, and passes its outputs on.
+pub(super) fn caller(root: &Root) -> String {
+    let mut lines = vec![CALL.to_owned()];
+    for number in root.resources.keys() {
+        lines.push(output(*number, &format!("app.outputs.o{number}")));
+    }
+    lines.join("\n")
+}
+
+/// Returns a root that declares everything itself. A struct takes the place of the module.
+pub(super) fn whole(root: &Root) -> String {
+    let mut lines = vec![HEAD.to_owned()];
+    if root.has_inner_provider {
+        lines.push(format!(
+            r#"$inner: test.#Provider & {{endpoint: "inner", token: {}.mode}}"#,
+            root.at(0).label
+        ));
+    }
+    if root.any(|it| it.has(Via::Ephemeral)) {
+        lines.push(r#"password: $test.#Ephemeral.test_lookup & {name: "password"}"#.to_owned());
+    }
+
+    let mut site = Vec::new();
+    for resource in root.resources.values() {
+        let number = resource.number;
+        if root.is_in_module(number) {
+            site.extend(declarations(root, resource));
+        } else {
+            lines.extend(declarations(root, resource));
+        }
+        lines.push(output(number, &format!("[{}]", ids(root, number, false))));
+    }
+    lines.push(format!(
+        "site: {{for m in {:?} {{(m): {{\n{}\n}}}}}}",
+        root.module_keys(),
+        site.join("\n")
+    ));
+    lines.join("\n")
+}
+
+fn output(number: usize, value: &str) -> String {
+    format!("o{number}: pravo.#Output & {{value: {value}}}")
+}
+
+/// Returns a resource with its data sources.
+fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
+    let number = resource.number;
+    let is_inside = root.is_in_module(number);
+    let mut lines = Vec::new();
+
+    let module_key = if is_inside { r"\(m)" } else { "" };
+    let key = match resource.shape {
+        Shape::Single => "",
+        _ => r"\(k)",
+    };
+    let mut name = format!("b{number}/{module_key}{key}/g{}/", resource.generation);
+    let mut values = Vec::new();
+    for edge in &resource.edges {
+        let joined = format!(r#"strings.Join([{}], "+")"#, ids(root, edge.to, is_inside));
+        let mut look_up = |label: String, provider: &str, name: &str| {
+            lines.push(format!(
+                "{label}: {provider}.#Data.test_lookup & {{name: {name}}}"
+            ));
+            format!("{label}.answer")
+        };
+        let value = match edge.via {
+            Via::Reference => joined,
+            Via::DataSource => look_up(format!("d{number}_{}", edge.to), "$test", &joined),
+            Via::DataOfProvider => look_up(format!("d{number}"), "$inner", r#""zone""#),
+            Via::DependsOn | Via::Trigger | Via::Provider | Via::Ephemeral => continue,
+        };
+        if edge.is_in_name {
+            name += &format!(r"\({value})");
+        }
+        values.push(value);
+    }
+
+    let mut fields = vec![
+        format!(r#"name: "{name}""#),
+        format!("names: [{}]", values.join(", ")),
+        format!(r#"note: "n{}""#, resource.note),
+        r#"token: "hush-token""#.to_owned(),
+    ];
+    if resource.has(Via::Ephemeral) {
+        fields.push("secret: password.answer".to_owned());
+    }
+    fields.extend(own_fields(root, resource));
+
+    let provider = if resource.has(Via::Provider) {
+        "$inner"
+    } else {
+        "$test"
+    };
+    let thing = format!(
+        "{provider}.#Resource.test_thing & {{\n\t{}\n}}",
+        fields.join("\n\t")
+    );
+    let instances = match resource.shape {
+        Shape::Single => thing,
+        Shape::Count => format!("[for k in {:?} {{{thing}}}]", resource.keys()),
+        Shape::ForEach => format!("{{for k in {:?} {{(k): {thing}}}}}", resource.keys()),
+        Shape::Loop => format!("{{for k in [{}] {{(k): {thing}}}}}", ids(root, 0, false)),
+    };
+    lines.push(format!("{}: {instances}", resource.label));
+    lines
+}
+
+/// Returns the fields that begin with `$`.
+fn own_fields(root: &Root, resource: &Resource) -> Vec<String> {
+    let setting = match resource.lifecycle {
+        Lifecycle::Plain => "",
+        Lifecycle::CreateBeforeDestroy => "create_before_destroy: true",
+        Lifecycle::PreventDestroy => "prevent_destroy: true",
+        Lifecycle::IgnoreChanges => r#"ignore_changes: ["note"]"#,
+    };
+    let mut fields = vec![format!("$lifecycle: {{{setting}}}")];
+
+    let lists = [
+        (Via::DependsOn, "$depends_on"),
+        (Via::Trigger, "$lifecycle: replace_triggered_by"),
+    ];
+    for (via, field) in lists.into_iter().filter(|(via, _)| resource.has(*via)) {
+        let edges = resource.edges.iter().filter(|it| it.via == via);
+        let listed = Vec::from_iter(edges.map(|it| elements(root.at(it.to), "", "")));
+        fields.push(format!("{field}: [{}]", listed.join(", ")));
+    }
+
+    let is_inside = root.is_in_module(resource.number);
+    let parent = if is_inside { r"site.\(m)." } else { "" };
+    let key = match resource.shape {
+        Shape::Single => "",
+        Shape::Count => r"[\(k)]",
+        Shape::ForEach | Shape::Loop => r".\(k)",
+    };
+    let labels = resource.former_labels.iter();
+    let former = Vec::from_iter(labels.map(|it| format!(r#""{parent}{it}{key}""#)));
+    if !former.is_empty() {
+        fields.push(format!("$from: [{}]", former.join(", ")));
+    }
+    fields
+}
+
+/// Returns the `id`s of a block, as elements of a list.
+fn ids(root: &Root, number: usize, is_inside: bool) -> String {
+    let resource = root.at(number);
+    if is_inside || !root.is_in_module(number) {
+        return elements(resource, "", ".id");
+    }
+    format!("for s in site {}", elements(resource, "s.", ".id"))
+}
+
+/// Returns the instances of a block, or an attribute of each, as elements of a list.
+fn elements(resource: &Resource, parent: &str, attribute: &str) -> String {
+    let label = &resource.label;
+    match (resource.shape, parent) {
+        (Shape::Single, "") => format!("{label}{attribute}"),
+        (Shape::Single, _) => format!("{{{parent}{label}{attribute}}}"),
+        _ => format!("for it in {parent}{label} {{it{attribute}}}"),
+    }
+}

@@ -1,0 +1,62 @@
+//! Names the features of a step, and finds the pairs of them that have never met.
+
+use super::root::Root;
+use super::script::{Command, Step};
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+/// A step has only one feature of each of these kinds, so two of one kind can't meet.
+const EXCLUSIVE_KINDS: [&str; 4] = ["language", "command", "route", "trouble"];
+
+/// Returns features such as `edge:Trigger`, of a step and of the text that it applies.
+pub(super) fn of_step(root: &Root, step: &Step) -> BTreeSet<String> {
+    let mut features = BTreeSet::from([
+        feature("language", root.language),
+        feature("command", step.command),
+    ]);
+    if step.command != Command::Drift {
+        features.insert(feature("route", step.route));
+        features.insert(feature("trouble", step.trouble));
+    }
+    features.extend(step.edits.iter().map(|it| feature("edit", it)));
+
+    for resource in root.resources.values() {
+        features.insert(feature("shape", resource.shape));
+        features.insert(feature("lifecycle", resource.lifecycle));
+        features.extend(resource.edges.iter().map(|it| feature("edge", it.via)));
+        if root.is_in_module(resource.number) {
+            features.insert("shape:Module".to_owned());
+        }
+    }
+    features
+}
+
+/// Returns the pairs that could be in one step, and are in none of these.
+pub(super) fn never_met(steps: &[&BTreeSet<String>]) -> Vec<String> {
+    let all = BTreeSet::from_iter(steps.iter().copied().flatten());
+    let mut pairs = Vec::new();
+
+    for (index, one) in all.iter().enumerate() {
+        for other in all.iter().skip(index + 1).filter(|it| can_meet(one, it)) {
+            if !steps
+                .iter()
+                .any(|it| it.contains(*one) && it.contains(*other))
+            {
+                pairs.push(format!("{one} + {other}"));
+            }
+        }
+    }
+    pairs
+}
+
+/// Takes two features in the order of the alphabet.
+fn can_meet(one: &str, other: &str) -> bool {
+    let are_both = |kind: &&str| one.starts_with(kind) && other.starts_with(kind);
+    let needs_apply = other.starts_with("route") || other.starts_with("trouble");
+    !(EXCLUSIVE_KINDS.iter().any(are_both) || one == "command:Drift" && needs_apply)
+}
+
+fn feature(kind: &str, variant: impl Debug) -> String {
+    let text = format!("{variant:?}");
+    format!("{kind}:{}", text.split('(').next().unwrap())
+}
