@@ -113,7 +113,7 @@ fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
     keep_at(&estate, &server.endpoint(), "");
     has(
         &estate.ends(1, "plan"),
-        "take them along with \"pravo state push pravo.state\"",
+        "take the records along with \"pravo state push pravo.state\"",
     );
     estate.ends(0, "state push pravo.state");
     assert!(
