@@ -7,6 +7,7 @@ use crate::kind::folder::link::Extent;
 use crate::kind::folder::link::take_over::sync_of;
 use crate::kind::{StateAccess, StateStatus, locations};
 use crate::storage::Storage;
+use crate::tfstate::TfstateContents;
 use pravo_model::{LeaseStatus, StateLocation};
 use pravo_store::{CopyReport, Locker, ObjectStore, Overwrite, Problem, State};
 use std::path::{Path, PathBuf};
@@ -86,7 +87,7 @@ impl StateEditor {
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
             context.admit(StateEdit::Push)?;
-            let state = context.storage.open(&target)?;
+            let mut state = context.storage.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(
                     "is not sealed, and {dir} is; seal it first, or push to an empty location"
@@ -98,6 +99,11 @@ impl StateEditor {
                 Ok(StateStatus::Absent | StateStatus::Current) => {}
                 Ok(StateStatus::FileBehind(behind)) => {
                     return Err(Error::Failed(vec![behind.error]));
+                }
+                // The import notes that the file is gone, so that the copy can be published.
+                Ok(StateStatus::FileAhead(file)) if are_both_empty(context, &file, &state)? => {
+                    context.open_root(&context.settings()?, StateAccess::Write, None)?;
+                    state = context.storage.open(&target)?;
                 }
                 _ if force => {}
                 Ok(StateStatus::OnlyTfstate(_) | StateStatus::FileAhead(_)) => {
@@ -144,10 +150,17 @@ fn status_of(context: &Context, state: &State) -> Result<StateStatus, Error> {
     }
 }
 
+/// Returns true if neither side has a record, as when the file is deleted after a destroy.
+fn are_both_empty(context: &Context, file: &TfstateContents, state: &State) -> Result<bool, Error> {
+    Ok(file.records.is_empty() && !context.storage.has_records(state)?)
+}
+
 /// Warns if a copy of a state may lack what Terraform has applied.
 fn warn_if_incomplete(context: &Context, state: &State) {
     match status_of(context, state) {
         Ok(StateStatus::Absent | StateStatus::Current | StateStatus::FileBehind(_)) => {}
+        Ok(StateStatus::FileAhead(file))
+            if are_both_empty(context, &file, state).is_ok_and(|it| it) => {}
         Ok(StateStatus::OnlyTfstate(_) | StateStatus::FileAhead(_)) => context.warn(&format!(
             "the copy lacks what OpenTofu or Terraform has applied since pravo's last apply; save \
              that too, with {}",

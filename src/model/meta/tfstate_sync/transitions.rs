@@ -149,7 +149,7 @@ impl TfstateSync {
 
     /// Notes that the records are now those of a `copy`, and so stand in the same relation to
     /// Terraform's file. But a state that has published `before` has read the present file, which
-    /// may be newer than the copy.
+    /// may be newer than the copy. And one that awaits its file knows that there is none.
     pub fn take_copy(&mut self, copy: &Self, before: Option<&Self>) {
         let publisher = before.filter(|it| it.has_begun_to_publish());
         *self = Self {
@@ -159,6 +159,7 @@ impl TfstateSync {
             stored: None,
             ..publisher.unwrap_or(copy).clone()
         };
+        self.awaits_file |= before.is_some_and(|it| it.awaits_file);
         self.begin_changes(None);
     }
 }
