@@ -123,12 +123,20 @@ output "id" { value = length(data.terraform_remote_state.net.outputs.id) }"#,
     );
     folder.ends(0, "pravo protect init --encrypt --yes --allow-local");
     folder.ends(0, "pravo plan -replace=terraform_data.db -out=saved.plan");
+    assert_eq!(folder.world.read("net/terraform.tfstate"), file);
     has(
         &folder.ends(0, "pravo apply saved.plan"),
         "1 added, 0 changed, 1 destroyed",
     );
 
-    assert_eq!(folder.world.read("net/terraform.tfstate"), file);
+    // The file is out of date now, so OpenTofu must not go on from it.
+    has(
+        &folder.world.read("net/terraform.tfstate"),
+        "sealed_by_pravo",
+    );
+    assert_eq!(folder.world.read("net/terraform.tfstate.backup"), file);
+    folder.ends(1, "tofu plan");
+
     assert_eq!(folder.world.holding(".", PASSPHRASE), [""; 0]);
     assert_eq!(
         folder.world.holding(".", "hush-value-5512").len(),
