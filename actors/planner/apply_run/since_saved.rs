@@ -127,9 +127,11 @@ impl ApplyRun<'_> {
                 && node.before_revision != node.after_revision
                 && !matches!(node.action, Action::Refresh | Action::Drift | Action::Edges)
         };
+        // A plan with applied parts has no tasks left either, but its outputs may still be due.
+        let has_only_outputs = self.tasks.is_empty() && self.plan.applied_changes.is_empty();
         let is_repeated = |earlier: &&Transaction| {
-            let has_only_outputs = earlier.changes.is_empty() && earlier.status == Status::Applied;
-            earlier.changes.iter().any(has_made) || has_only_outputs && self.tasks.is_empty()
+            earlier.changes.iter().any(has_made)
+                || has_only_outputs && earlier.status == Status::Applied
         };
 
         let mut of_plan = applies.iter().filter(|it| it.plan_digest == digest);
