@@ -37,6 +37,22 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.part }}
 
+  stories:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 75
+    env:
+      RUSTUP_TOOLCHAIN: stable
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: Swatinem/rust-cache@v2
+      - name: Play random stories with new seeds
+        run: |
+          cargo build --workspace --locked --example test-provider
+          export PRAVO_SEEDS="${GITHUB_RUN_NUMBER}0000-${GITHUB_RUN_NUMBER}1999"
+          cargo test --workspace --locked --test suite -- --ignored --nocapture stories::random
+
   rust-version:
     runs-on: ubuntu-latest
     timeout-minutes: 30

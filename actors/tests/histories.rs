@@ -227,28 +227,6 @@ proptest! {
     }
 
     #[test]
-    fn after_drift_and_failures_an_apply_leaves_an_empty_plan(
-        nodes in nodes(), drifts in drifts(), failures in drifts(), order: u16,
-    ) {
-        let mut world = applied_estate(&nodes, order);
-        let sketch = sketch(&nodes, true).caching();
-        drift(&world, nodes.len(), &drifts);
-        for (at, is_half) in failures {
-            let mishap = if is_half { Mishap::HalfDone } else { Mishap::Refused };
-            world.cloud.mishap(&name(at.index(nodes.len())), mishap);
-        }
-        let error = world.apply(&sketch).unwrap().error;
-        prop_assert!(error.as_ref().is_none_or(|e| e.error_kind == ErrorKind::Failed), "{:?}", error);
-        world.cloud.heal();
-        world.refresh = Refresh::All;
-        prop_assert_eq!(world.apply(&sketch).unwrap().error, None);
-        world.full = true;
-        prop_assert_eq!(actions(&world.plan(&sketch).unwrap()), Vec::<String>::new());
-        let things = sketch.nodes.iter().filter(|node| node.kind == "cloud_thing");
-        prop_assert_eq!(world.cloud.names().len(), things.count());
-    }
-
-    #[test]
     fn a_saved_plan_does_what_it_says_in_any_parts(
         nodes in nodes(), parts in drifts(), order: u16,
     ) {

@@ -137,17 +137,6 @@ proptest! {
         prop_assert_eq!(changes, Vec::new());
         prop_assert!(world.records().values().all(|it| !it.extras.needs_plan));
     }
-
-    #[test]
-    fn a_destroy_leaves_nothing(nodes in plans()) {
-        let world = World::new();
-        let sketch = estate(&nodes);
-        world.apply(&sketch).unwrap();
-        let applied = world.destroy(&sketch).unwrap();
-        prop_assert_eq!(&applied.error, &None);
-        prop_assert!(world.records().is_empty());
-        prop_assert!(world.cloud.names().is_empty());
-    }
 }
 
 fn changed_resources(world: &World, sketch: &Sketch) -> Vec<(Address, Action)> {

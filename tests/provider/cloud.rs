@@ -3,15 +3,14 @@
 //! | File | Content |
 //! |---|---|
 //! | `objects/ID` | The attributes of an object, with its write-only `secret`. |
-//! | `journal` | One line for the start of each change, and one for its successful end. |
 //! | `fault` | A test writes `{"name": PREFIX, "effect": "fail", "fail_delete" or "hang"}` here. |
 //! | `hanging` | Appears once a change is made and will never be answered. |
 //!
 //! No `id` is used twice, and each change of an object gives it a new `mode`.
 
-use crate::log::append;
-use crate::script::shown;
-use pravo_model::Data;
+use crate::journal::Verb;
+use crate::script::{shown, value};
+use pravo_model::{Data, Type};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
@@ -45,12 +44,17 @@ impl Cloud {
 
     /// Returns an object with its present `note`, or null if it is gone.
     pub(crate) fn read(&self, state: Data) -> Data {
-        let Ok(bytes) = fs::read(self.path_of(&state)) else {
+        let Some(stored) = self.stored(id_of(&state)) else {
             return Data::Null;
         };
-        let stored: Value = serde_json::from_slice(&bytes).unwrap();
         let note = stored["note"].as_str().map_or(Data::Null, Data::from);
         with(state, "note", note)
+    }
+
+    /// Returns the answer to an import. Only the read that follows tells if the object exists.
+    pub(crate) fn import(&self, id: &str, kind: &Type) -> Data {
+        let stored = self.stored(id).unwrap_or_else(|| json!({"id": id}));
+        with(value(&stored, kind), "secret", Data::Null)
     }
 
     /// Returns a planned object whose `mode` is unknown if anything else changes.
@@ -61,54 +65,49 @@ impl Cloud {
         with(planned, "mode", Data::Unknown)
     }
 
-    /// Makes a change. Returns the new state, or the reason why the object stays as it was.
-    pub(crate) async fn change(
-        &self,
-        prior: &Data,
-        planned: Data,
-        config: &Data,
-    ) -> Result<Data, &'static str> {
+    /// Returns a planned object with its new `mode`, and with an `id` if it is to be created.
+    pub(crate) fn complete(&self, verb: Verb, planned: Data) -> Data {
         let number = self.next_number();
         let planned = with(planned, "mode", format!("mode{number}").into());
-        let (verb, object) = match (prior.is_null(), planned.is_null()) {
-            (true, _) => ("create", with(planned, "id", format!("id{number}x").into())),
-            (false, false) => ("update", planned),
-            (false, true) => ("delete", prior.clone()),
-        };
+        match verb {
+            Verb::Create => with(planned, "id", format!("id{number}x").into()),
+            _ => planned,
+        }
+    }
 
-        let mut stored = shown(&object);
-        stored["secret"] = config.get("secret").map_or(Value::Null, shown);
-        let record = |has_ended: bool| {
-            let entry = json!({"verb": verb, "has_ended": has_ended, "object": stored});
-            append(&self.0.join("journal"), &entry);
-        };
-        record(false);
-
-        let path = self.path_of(&object);
-        let effect = self.effect_on(&object);
+    /// Makes a change, or returns the reason why the object stays as it was.
+    pub(crate) async fn change(
+        &self,
+        verb: Verb,
+        object: &Data,
+        config: &Data,
+    ) -> Result<(), &'static str> {
+        let path = self.path_of(id_of(object));
+        let effect = self.effect_on(object);
         match (verb, effect) {
-            (_, Some(Effect::Fail)) | ("delete", Some(Effect::FailDelete)) => {
+            (_, Some(Effect::Fail)) | (Verb::Delete, Some(Effect::FailDelete)) => {
                 return Err("the cloud is out of order");
             }
-            ("update", _) if !path.exists() => return Err("the cloud has no such object"),
-            ("delete", _) => {
+            (Verb::Update, _) if !path.exists() => return Err("the cloud has no such object"),
+            (Verb::Delete, _) => {
                 tokio::time::sleep(DELETE_TIME).await;
                 fs::remove_file(path).ok();
             }
             _ => {
+                let mut stored = shown(object);
+                stored["secret"] = config.get("secret").map_or(Value::Null, shown);
+
                 // A kill must not leave half an object.
-                let draft = self.0.join(format!("numbers/{number}"));
+                let draft = self.0.join(id_of(object));
                 fs::write(&draft, stored.to_string()).unwrap();
-                fs::hard_link(&draft, draft.with_extension("new")).unwrap();
-                fs::rename(draft.with_extension("new"), path).unwrap();
+                fs::rename(draft, path).unwrap();
             }
         }
-        record(true);
 
         if effect == Some(Effect::Hang) {
             self.hang().await;
         }
-        Ok(if verb == "delete" { Data::Null } else { object })
+        Ok(())
     }
 
     /// Returns a number that no call of any process has had.
@@ -135,10 +134,18 @@ impl Cloud {
         name.starts_with(&fault.name).then_some(fault.effect)
     }
 
-    fn path_of(&self, object: &Data) -> PathBuf {
-        let id = object.get("id").and_then(Data::as_str).unwrap();
+    fn stored(&self, id: &str) -> Option<Value> {
+        let bytes = fs::read(self.path_of(id)).ok()?;
+        Some(serde_json::from_slice(&bytes).unwrap())
+    }
+
+    fn path_of(&self, id: &str) -> PathBuf {
         self.0.join("objects").join(id)
     }
+}
+
+fn id_of(object: &Data) -> &str {
+    object.get("id").and_then(Data::as_str).unwrap()
 }
 
 /// Returns an object with another value of one attribute. Null stays null.

@@ -6,6 +6,7 @@
 //!   P-256, which is much faster in a development build.
 //! - `TEST_RULES` says what its calls do (`Rule`).
 //! - `TEST_LOG` names a file where each request is noted.
+//! - `TEST_JOURNAL` names a file where each change of an object is noted (`journal.rs`).
 //! - `TEST_CLOUD` names a directory that keeps its objects (`cloud.rs`).
 //!
 //! The example `test-provider` of `pravo-provider` is the program.
@@ -21,6 +22,7 @@
 
 mod beside;
 mod cloud;
+mod journal;
 mod kinds;
 mod log;
 mod rsa;

@@ -1,6 +1,7 @@
 //! The calls of the provider.
 
 use crate::cloud::Cloud;
+use crate::journal::{self, Verb};
 use crate::kinds::{self, fill};
 use crate::log::{Watch, meta, note, sent};
 use crate::script::{Rule, rule, shown, value as written};
@@ -354,6 +355,7 @@ impl Provider for Service {
                 "identity": identified(request.current_identity.as_ref()),
             }),
         );
+        journal::note_start(kind, Verb::Read, &state);
         let rule = rule_of("read", &state);
         self.obey(&rule).await?;
         if let Some(cloud) = Cloud::get() {
@@ -459,10 +461,6 @@ impl Provider for Service {
         );
         let about = if config.is_null() { &prior } else { &config };
         let name = about.get("name").and_then(Data::as_str).unwrap_or_default();
-        let watch = Watch::new("apply", name);
-        let mut rule = rule_of("apply", about);
-        self.obey(&rule).await?;
-        watch.end();
         let made = |kind: &Type| match kind {
             Type::String => Data::from(format!("made-{name}")),
             Type::Number => 1.into(),
@@ -471,6 +469,18 @@ impl Provider for Service {
         };
         let unknown = |value: &Data| *value == Data::Unknown;
         let mut state = fill(&schema.block, &planned, &unknown, &made);
+        let verb = Verb::of_change(&prior, &planned);
+        if let Some(cloud) = Cloud::get() {
+            state = cloud.complete(verb, state);
+        }
+        let changed = if verb == Verb::Delete { &prior } else { &state }.clone();
+
+        journal::note_start(kind, verb, &changed);
+        let watch = Watch::new("apply", name);
+        let mut rule = rule_of("apply", about);
+        self.obey(&rule).await?;
+        watch.end();
+
         if let (Data::Map(entries), "fake_thing") = (&mut state, kind.as_str()) {
             let seen = if rule.until_stop {
                 "stopped".to_owned()
@@ -479,13 +489,23 @@ impl Provider for Service {
             };
             entries.insert("seen".to_owned(), seen.into());
         }
-        if let Some(cloud) = Cloud::get() {
-            let changed = cloud.change(&prior, state, &config).await;
-            rule.error = changed.as_ref().err().map(ToString::to_string);
-            state = changed.unwrap_or_else(|_| prior.clone());
+        if let Some(cloud) = Cloud::get()
+            && let Err(reason) = cloud.change(verb, &changed, &config).await
+        {
+            rule.error = Some(reason.to_owned());
+            state = prior;
+        }
+
+        // A create that fails has still made the object with which it answers.
+        let new_state = write(&rule, state, &object);
+        match (verb, read(new_state.as_ref(), &object)) {
+            (Verb::Create, Ok(made)) if !made.is_null() => journal::note_end(kind, verb, &made),
+            (Verb::Create, _) => {}
+            _ if rule.error.is_none() => journal::note_end(kind, verb, &changed),
+            _ => {}
         }
         Ok(Response::new(wire::apply_resource_change::Response {
-            new_state: write(&rule, state, &object),
+            new_state,
             private: rule.private.clone().unwrap_or(request.planned_private),
             diagnostics: complaints(&rule),
             legacy_type_system: rule.legacy,
@@ -504,7 +524,10 @@ impl Provider for Service {
             Some(identity) => format!("identity {}", identified(Some(identity))),
             None => request.id,
         };
-        let named = Data::Map([("name".to_owned(), name.into())].into());
+        let named = match Cloud::get() {
+            Some(cloud) => cloud.import(&name, &object),
+            None => Data::Map([("name".to_owned(), name.into())].into()),
+        };
         let state = fill(&schema.block, &named, &|_| false, &|_| Data::Null);
         let one = wire::import_resource_state::ImportedResource {
             type_name: request.type_name,

@@ -7,7 +7,6 @@ mod address;
 mod cue;
 mod draw;
 mod evidence;
-mod exclusions;
 mod features;
 mod hcl;
 mod judge;
@@ -17,8 +16,8 @@ mod root;
 mod script;
 mod workplace;
 
-use exclusions::EXCLUSIONS;
-use play::{Finding, Outcome, play};
+use crate::support::judge::EXCLUSIONS;
+use play::{Outcome, play};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use script::Story;
@@ -49,17 +48,12 @@ fn drawn(seed: u64) -> impl ValueTree<Value = Story> {
         rng_seed: RngSeed::Fixed(seed),
         ..Config::default()
     });
-    draw::story().new_tree(&mut runner).unwrap()
-}
-
-/// Returns the finding of a story, unless it is an open bug.
-fn failure(outcome: &Outcome) -> Option<&Finding> {
-    outcome.finding.as_ref().filter(|it| it.open_bug.is_none())
+    draw::story(seed).new_tree(&mut runner).unwrap()
 }
 
 /// Returns the plainest story that was found to break the same invariant as that of a seed.
 fn shrink(seed: u64, mut outcome: Outcome) -> (Story, Outcome) {
-    let broken = |outcome: &Outcome| failure(outcome).map(|it| it.violation.invariant);
+    let broken = |outcome: &Outcome| outcome.failure.as_ref().map(|it| it.invariant);
     let mut tree = drawn(seed);
     let mut story = tree.current();
     let started = Instant::now();
@@ -102,16 +96,11 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
 
     let mut open_bugs = BTreeMap::<_, Vec<_>>::new();
     for (seed, outcome) in outcomes {
-        let Some(Finding {
-            violation,
-            open_bug,
-        }) = &outcome.finding
-        else {
-            continue;
-        };
-        match open_bug {
-            Some(name) => open_bugs.entry(name).or_default().push(seed),
-            None => lines.push(format!("seed {seed} fails: {violation:?}")),
+        for name in &outcome.open_bugs {
+            open_bugs.entry(name).or_default().push(seed);
+        }
+        if let Some(violation) = &outcome.failure {
+            lines.push(format!("seed {seed} fails: {violation:?}"));
         }
     }
     for (name, seeds) in open_bugs {
@@ -123,7 +112,7 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
          features never met.",
         outcomes.len(),
         outcomes.len() as f64 * 60.0 / time.as_secs_f64(),
-        outcomes.values().filter_map(failure).count(),
+        outcomes.values().filter(|it| it.failure.is_some()).count(),
         outcomes.values().map(|it| it.refused).sum::<usize>(),
         steps.len(),
         never_met.len()
@@ -139,13 +128,13 @@ fn random_stories_keep_the_invariants() {
     let counts = counts(&outcomes, started.elapsed());
 
     let mut outcomes = outcomes.into_iter();
-    if let Some((seed, outcome)) = outcomes.find(|(_, it)| failure(it).is_some()) {
+    if let Some((seed, outcome)) = outcomes.find(|(_, it)| it.failure.is_some()) {
         let (story, outcome) = shrink(seed, outcome);
         panic!(
             "{}\n{:?}\n\nSave this story of seed {seed} in tests/suite/stories/scripts:\n{}\n\n\
              {counts}",
             outcome.transcript,
-            outcome.finding.unwrap().violation,
+            outcome.failure.unwrap(),
             serde_json::to_string(&story).unwrap()
         );
     }
@@ -165,12 +154,12 @@ fn each_script_passes_or_shows_the_open_bug_of_its_name() {
 
         let name = path.file_stem().unwrap().to_str().unwrap();
         let expected = unproven.extract_if(.., |it| *it == name).next();
+        let context = format!("{name}\n{}", outcome.transcript);
+        assert!(outcome.failure.is_none(), "{context}{:?}", outcome.failure);
         assert_eq!(
-            outcome.finding.as_ref().map(|it| it.open_bug),
-            expected.map(Some),
-            "{name}\n{}\n{:?}",
-            outcome.transcript,
-            outcome.finding.as_ref().map(|it| &it.violation)
+            outcome.open_bugs,
+            expected.into_iter().collect(),
+            "{context}"
         );
     }
     assert_eq!(unproven, [""; 0], "these open bugs have no script");

@@ -5,6 +5,7 @@ pub(crate) mod bucket;
 pub(crate) mod commands;
 pub(crate) mod estate;
 pub(crate) mod folder;
+pub(crate) mod judge;
 pub(crate) mod sealing;
 pub(crate) mod site;
 pub(crate) mod stored_plans;

@@ -1,6 +1,6 @@
 //! `pravo test` against the provider of the tests: what reaches it, and what a kill leaves.
 
-use crate::support::estate::{Estate, PROVIDER_BLOCKS};
+use crate::support::estate::{Estate, Judged, PROVIDER_BLOCKS};
 use crate::support::world::{has, text, wait_until};
 use pravo_test_bucket::{BUCKET, Server};
 use rustix::process::{Pid, Signal, kill_process};
@@ -190,7 +190,7 @@ fn another_checkout_cleans_up_from_a_bucket() {
             .env("AWS_ENDPOINT_URL_S3", server.endpoint())
             .env("AWS_REGION", "us-east-1");
 
-        let output = command.output().unwrap();
+        let output = command.judged(&estate);
         assert!(output.status.success(), "{}", text(&output.stderr));
         estate.deeds()
     };

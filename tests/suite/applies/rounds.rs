@@ -2,7 +2,7 @@
 
 use crate::plans::folder::{applied_folder, empty_folder, write};
 use crate::support::commands::APPLY;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::world::{has, terminal, text};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
@@ -38,11 +38,7 @@ fn folder(text: &str) -> Estate {
 
 /// Runs a command under the name `tofu`, and returns its exit code and all that it has printed.
 fn as_tofu(estate: &Estate, words: &[&str]) -> (Option<i32>, String) {
-    let output = estate
-        .command(words)
-        .env("PRAVO_AS", "tofu")
-        .output()
-        .unwrap();
+    let output = estate.command(words).env("PRAVO_AS", "tofu").judged(estate);
     (
         output.status.code(),
         text(&output.stdout) + &text(&output.stderr),

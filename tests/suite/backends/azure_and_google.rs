@@ -3,6 +3,7 @@
 use super::s3::whole_life;
 use crate::support::bucket::{count, requests};
 use crate::support::commands::{APPLY, assert_unlocked, shell, together};
+use crate::support::estate::Judged;
 use crate::support::folder::folder;
 use crate::support::sealing::seal;
 use crate::support::site::{Site, run_at, set_state};
@@ -45,7 +46,7 @@ fn a_wrong_number_of_attempts_for_aws_stops_no_other_cloud() {
         let estate = site.estate("a: T");
 
         let mut plan = estate.command(&["plan"]);
-        let output = plan.env("AWS_MAX_ATTEMPTS", "many").output().unwrap();
+        let output = plan.env("AWS_MAX_ATTEMPTS", "many").judged(&estate);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
     }
 }

@@ -1,6 +1,7 @@
 //! A plain Terraform folder that a team shares.
 
 use crate::support::commands::{APPLY, assert_unlocked, together};
+use crate::support::estate::Judged;
 use crate::support::folder::{KEY, folder, with_tfstate_in};
 use crate::support::sealing::seal;
 use crate::support::stored_plans::{CAREFUL, store};
@@ -90,7 +91,7 @@ fn no_log_level_shows_a_secret_of_a_folder() {
         "state rm test_thing.base",
     ] {
         let mut command = estate.command(&Vec::from_iter(line.split(' ')));
-        let logged = command.env("TF_LOG", "TRACE").output().unwrap().stderr;
+        let logged = command.env("TF_LOG", "TRACE").judged(&estate).stderr;
         let logged = crate::support::world::text(&logged);
         has(&logged, "DEBUG");
         assert!(!logged.contains("hush-"), "{logged}");

@@ -2,7 +2,7 @@
 //! `hush` in it.
 
 use crate::support::commands::{APPLY, shell};
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::site::{Site, set_state};
 use crate::support::world::{has, text};
 use pravo_model::meta::Cloud;
@@ -92,7 +92,7 @@ impl Mock {
         }
 
         self.sent.lock().unwrap().clear();
-        let output = command.output().unwrap();
+        let output = command.judged(&self.estate);
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{printed}");
         assert_eq!(printed.lines().find(|line| line.contains("hush")), None);

@@ -4,7 +4,7 @@ mod aws;
 
 use crate::support::bucket::{MINIO, keep_at, served};
 use crate::support::commands::{APPLY, assert_unlocked};
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::site::Site;
 use crate::support::things::{edit, fresh};
 use crate::support::world::{KEYS, has, text};
@@ -217,7 +217,7 @@ fn requests_go_through_the_proxy_of_the_environment() {
         let mut list = estate.command(&["state", "list"]);
         list.env(variable, format!("http://{through}"))
             .env("AWS_MAX_ATTEMPTS", "1");
-        assert_eq!(list.output().unwrap().status.code(), Some(1));
+        assert_eq!(list.judged(&estate).status.code(), Some(1));
         has(&first_line.try_recv().unwrap(), &format!("{request}{at}"));
     }
 }

@@ -1,7 +1,7 @@
 //! The settings that teams write into a backend, the least rights on S3, and modules in buckets.
 
 use crate::support::commands::APPLY;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::folder::folder;
 use crate::support::site::{Site, run_at};
 use crate::support::world::has;
@@ -152,7 +152,7 @@ fn a_module_is_installed_from_a_bucket() {
         let mut init = estate.command(&["init"]);
         init.env_remove("PRAVO_OFFLINE");
         init.env("STORAGE_EMULATOR_HOST", site.server().endpoint());
-        let output = init.output().unwrap();
+        let output = init.judged(&estate);
         assert!(output.status.success(), "{output:?}");
         has(&estate.ends(0, "plan"), "from a bucket");
     }

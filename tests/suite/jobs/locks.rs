@@ -2,6 +2,7 @@
 
 use crate::support::bucket::served;
 use crate::support::commands::{APPLY, assert_unlocked, ended, together};
+use crate::support::estate::Judged;
 use crate::support::sealing::seal;
 use crate::support::site::Site;
 use crate::support::things::{applied, edit, fresh, things};
@@ -217,7 +218,7 @@ fn a_question_that_is_not_answered_with_yes_leaves_no_lock() {
     for answer in ["no\n", "\x04"] {
         let (mut near, far) = crate::support::world::terminal();
         std::io::Write::write_all(&mut near, answer.as_bytes()).unwrap();
-        let output = estate.command(&["apply"]).stdin(far).output().unwrap();
+        let output = estate.command(&["apply"]).stdin(far).judged(&estate);
         has(
             &crate::support::world::text(&output.stdout),
             "Apply cancelled",

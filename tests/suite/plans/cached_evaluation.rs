@@ -1,6 +1,7 @@
 //! A saved evaluation changes nothing but the time: whatever happens between two plans, the plan
 //! that remembers prints what a plan without memory prints.
 
+use crate::support::estate::Judged;
 use crate::support::world::{Dice, PRAVO, World, text};
 use std::fmt::Write;
 use std::fs;
@@ -170,14 +171,17 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 #[cfg(target_os = "linux")]
 fn a_plan_from_the_index_sees_a_record_that_was_edited_by_hand() {
     use crate::support::world::has;
-    let estate = crate::support::things::applied(&crate::support::things::things(300, 1));
+    let estate = crate::support::things::fresh(&crate::support::things::things(300, 1));
+    // The judge's own plan would build the index.
+    estate.waive(crate::support::judge::Invariant::Complete);
+    estate.apply();
+
     let plan = || {
         let output = estate
             .command(&["plan"])
             .env("PRAVO_LOG", "pravo_store=debug")
             .env("NO_COLOR", "1")
-            .output()
-            .unwrap();
+            .judged(&estate);
         text(&[output.stdout, output.stderr].concat())
     };
     // Records that have only just been written are not indexed.

@@ -1,6 +1,6 @@
 //! The rules in which a Terraform folder differs from CUE, against the provider of the tests.
 
-use crate::support::estate::{Estate, PROVIDER_BLOCKS};
+use crate::support::estate::{Estate, Judged, PROVIDER_BLOCKS};
 use crate::support::things::{applied, edit, fresh};
 use crate::support::world::has;
 use serde_json::json;
@@ -180,8 +180,7 @@ fn a_plugin_that_starts_during_the_load_is_used_and_ended() {
         let output = estate
             .command(&["plan"])
             .env("PRAVO_LOG", "debug")
-            .output()
-            .unwrap();
+            .judged(&estate);
         assert_eq!(estate.world.processes(), [""; 0]);
         let log = crate::support::world::text(&output.stderr);
         (

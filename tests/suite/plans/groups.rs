@@ -2,6 +2,7 @@
 
 use super::folder::empty_folder;
 use crate::support::estate::Estate;
+use crate::support::judge::Invariant;
 use crate::support::world::has;
 use serde_json::json;
 
@@ -155,6 +156,8 @@ fn a_group_is_created_first_and_destroyed_last() {
 #[test]
 fn a_selection_is_closed_through_a_group() {
     let estate = teams(2, WAITS);
+    // The judge does not follow the edges of groups.
+    estate.waive(Invariant::Contained);
     estate.ends(0, "plan -out p");
     let refusal = estate.ends(1, "apply p -only module.firewall[0].test_thing.group");
     has(&refusal, "module.network[1].test_thing.route");

@@ -1,6 +1,6 @@
 //! The messages of a plan, as `PRAVO_LOG` shows them edge by edge.
 
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::things::{applied, edit};
 use crate::support::world::text;
 
@@ -9,8 +9,7 @@ fn graph_log(estate: &Estate, words: &[&str]) -> Vec<String> {
     let mut command = estate.command(words);
     let output = command
         .env("PRAVO_LOG", "pravo::graph=debug")
-        .output()
-        .unwrap();
+        .judged(estate);
     let log = text(&output.stderr);
     let lines = log
         .lines()

@@ -3,7 +3,7 @@
 mod histories;
 
 use super::folder::{applied_folder, as_folder, empty_folder, hand_to_terraform, write};
-use crate::support::estate::{Estate, PROVIDER_BLOCKS};
+use crate::support::estate::{Estate, Judged, PROVIDER_BLOCKS};
 use crate::support::world::has;
 use serde_json::{Value, json};
 
@@ -201,7 +201,7 @@ fn a_provider_whose_data_sources_have_no_instance_is_not_started() {
     // The provider's own log has only calls, and an idle plugin gets none.
     let starts = || {
         let mut plan = estate.command(&["plan", "-minimal-refresh"]);
-        let output = plan.env("PRAVO_LOG", "debug").output().unwrap();
+        let output = plan.env("PRAVO_LOG", "debug").judged(&estate);
         let log = crate::support::world::text(&output.stderr);
         assert!(output.status.success(), "{log}");
         log.matches("provider started").count()

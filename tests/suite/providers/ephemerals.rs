@@ -1,7 +1,8 @@
 //! Ephemeral resources and functions: asked when somebody reads them, closed whatever happens, and
 //! recorded nowhere.
 
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
+use crate::support::judge::Invariant;
 use crate::support::world::text;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -87,8 +88,10 @@ fn an_ephemeral_resource_is_closed_after_an_error() {
 fn a_plain_ephemeral_result_is_shown_in_messages_but_not_logged() {
     let said = format!("no {SECRET} here");
     let estate = estate(&[json!({"call": "plan", "error": said, "log": format!("got {SECRET}")})]);
+    // The result is ephemeral, but not sensitive.
+    estate.waive(Invariant::Hidden);
     let mut plan = estate.command(&["plan"]);
-    let reported = text(&plan.env("PRAVO_LOG", "debug").output().unwrap().stderr);
+    let reported = text(&plan.env("PRAVO_LOG", "debug").judged(&estate).stderr);
     assert!(reported.contains(&said), "{reported}");
     assert!(reported.contains("got (sensitive)"), "{reported}");
 }

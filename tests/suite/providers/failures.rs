@@ -1,6 +1,7 @@
 //! Plugins that fail or die in the middle of a change, and people who do not wait for them.
 
 use crate::support::estate::Estate;
+use crate::support::judge::Invariant;
 use crate::support::world::{terminal, text};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -81,6 +82,8 @@ fn recorded(estate: &Estate, name: &str) -> String {
 #[test]
 fn no_failure_makes_an_object_forgotten() {
     let mut estate = Estate::new("6", &things(&CHANGES[1..], 1));
+    // A record stays if the answer to its delete makes no sense.
+    estate.waive(Invariant::Recorded);
     estate.rules = json!([{"call": "apply", "private": [7]}]);
     estate.apply();
     estate.declare(&things(&["create", "update", "end", "make"], 2));

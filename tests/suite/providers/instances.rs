@@ -1,7 +1,7 @@
 //! Which provider instance destroys an object, when instances are renamed or removed.
 
 use crate::plans::folder;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::things::{applied, edit};
 use crate::support::world::has;
 use serde_json::{Value, json};
@@ -179,14 +179,7 @@ fn only_an_apply_records_that_a_secret_comes_from_elsewhere() {
     let estate = applied(&(accounts("one=trial.value") + &thing_of("one", "a")));
     let origins = || estate.record("a").unwrap()["provider_secrets"]["origins"].clone();
     let mut rotated = estate.command(&["plan", "-detailed-exitcode"]);
-    assert!(
-        rotated
-            .env("USER", "next")
-            .output()
-            .unwrap()
-            .status
-            .success()
-    );
+    assert!(rotated.env("USER", "next").judged(&estate).status.success());
     assert_eq!(estate.count_asked("read"), 0);
 
     edit(

@@ -1,6 +1,6 @@
 //! Answers of providers that have troubled users of other tools.
 
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::things::{applied, edit, fresh, spelt_out};
 use crate::support::world::has;
 use serde_json::{Value, json};
@@ -164,8 +164,7 @@ fn another_write_only_value_is_sent_only_with_another_version() {
             estate
                 .command(&["apply", "-auto-approve"])
                 .env("PW", password)
-                .output()
-                .unwrap()
+                .judged(&estate)
                 .status
                 .success()
         );

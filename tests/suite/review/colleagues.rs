@@ -1,7 +1,7 @@
 //! What people are told about each other's work, and reservations of stored plans.
 
 use crate::support::commands::{APPLY, assert_unlocked, ended, shell};
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::sealing::{readers, seal};
 use crate::support::stored_plans::{CAREFUL, store};
 use crate::support::things::{applied, edit, fresh};
@@ -58,7 +58,7 @@ fn the_commit_is_found_without_git() {
     for step in ["true", "git pack-refs --all", "git checkout -q --detach"] {
         shell(&estate, step);
         let mut plan = estate.command(&["plan", "--json"]);
-        let printed = plan.env("PATH", "/nowhere").output().unwrap().stdout;
+        let printed = plan.env("PATH", "/nowhere").judged(&estate).stdout;
         has(&text(&printed), &format!("\"commit\": \"{hash}\""));
     }
 }
@@ -165,7 +165,7 @@ fn a_job_takes_its_identity_from_the_environment_and_tells_nobody() {
     let secret = estate.world.read("people/dan/identity.txt");
     let run = |value: &str, words: &[&str]| {
         let mut command = estate.command(words);
-        let output = command.env("PRAVO_IDENTITY", value).output().unwrap();
+        let output = command.env("PRAVO_IDENTITY", value).judged(&estate);
         text(&output.stdout) + &text(&output.stderr)
     };
     for value in [&secret, "people/dan/identity.txt"] {

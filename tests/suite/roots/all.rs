@@ -9,6 +9,7 @@ mod random;
 use crate::support::bucket::state_at;
 use crate::support::commands::shell;
 use crate::support::estate::{Estate, PROVIDER_BLOCKS};
+use crate::support::judge::Invariant;
 use crate::support::sealing::{READERS, SEAL, TEAM, readers};
 use crate::support::stored_plans::CAREFUL;
 use crate::support::things::{fresh, spelt_out};
@@ -219,6 +220,8 @@ fn seal_roots(estate: &Estate, dirs: &[&str]) {
 #[test]
 fn a_sealed_root_hands_its_outputs_only_to_those_with_a_key() {
     let estate = chain();
+    // The name is not sensitive, so those with a key see it.
+    estate.waive(Invariant::Hidden);
     seal_roots(&estate, &["net"]);
     estate.ends(0, APPLY);
     estate.forget();

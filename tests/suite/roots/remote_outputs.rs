@@ -3,6 +3,7 @@
 use crate::support::bucket::{served, state_at};
 use crate::support::commands::{APPLY, shell};
 use crate::support::estate::Estate;
+use crate::support::judge::Invariant;
 use crate::support::sealing::{READERS, seal};
 use crate::support::things::{applied, edit, fresh};
 use crate::support::world::has;
@@ -93,6 +94,8 @@ fn a_reader_needs_only_one_object_of_a_bucket() {
     let estate = fresh(&format!(
         "net: pravo.#RemoteOutputs & {{state: {state}}}; a: T & {{note: net.outputs.id}}"
     ));
+    // The judge's own plan would add a request.
+    estate.waive(Invariant::Complete);
     estate.ends(0, APPLY);
     server.fail(|_| None);
     let mut asked: Vec<String> = server

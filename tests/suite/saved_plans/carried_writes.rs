@@ -2,7 +2,7 @@
 
 use crate::support::bucket::stop_after;
 use crate::support::commands::{APPLY, assert_unlocked, shell, together};
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::folder::{KEY, folder, thing, write};
 use crate::support::sealing::seal;
 use crate::support::stored_plans::{status, store};
@@ -121,7 +121,7 @@ fn no_form_of_plan_writes_to_the_state() {
                 // Under this name the question needs no terminal.
                 command.env("PRAVO_AS", "tofu");
             }
-            let output = command.output().unwrap();
+            let output = command.judged(&estate);
 
             let case = format!("{form} with {}\n{text}\n{output:?}", estate.rules);
             assert_eq!(output.status.success(), !is_declined, "{case}");

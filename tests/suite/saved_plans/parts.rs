@@ -1,6 +1,6 @@
 //! Parts of one plan file that are applied at the same time.
 
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::things::{applied, edit, fresh, things};
 use crate::support::world::{has, wait_until};
 use serde_json::{Value, json};
@@ -89,7 +89,7 @@ fn a_part_marks_the_file_behind_a_link() {
     estate.ends(0, "apply link -only a");
     if cfg!(target_os = "linux") {
         let mut apply = estate.command(&["apply", "/dev/stdin", "-only", "b"]);
-        let output = apply.stdin(File::open(&path).unwrap()).output().unwrap();
+        let output = apply.stdin(File::open(&path).unwrap()).judged(&estate);
         assert!(output.status.success(), "{output:?}");
     }
 

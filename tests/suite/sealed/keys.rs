@@ -3,6 +3,7 @@
 use super::format;
 use crate::support::bucket::served;
 use crate::support::commands::{APPLY, ended, shell};
+use crate::support::estate::Judged;
 use crate::support::sealing::{READERS, REKEY, SEAL, TEAM, readers, seal};
 use crate::support::site::Site;
 use crate::support::stored_plans::store;
@@ -78,8 +79,7 @@ fn no_value_lies_in_the_clear_anywhere() {
     let plan = estate
         .command(&["plan", "--store", "-out", "p"])
         .env("PRAVO_LOG", "trace,h2=trace")
-        .output()
-        .unwrap();
+        .judged(&estate);
     assert!(text(&plan.stdout).contains(VALUE) && !text(&plan.stderr).contains(VALUE));
     estate.forget();
     assert_eq!(estate.world.holding(".", VALUE), [""; 0]);

@@ -1,6 +1,6 @@
 //! Random expressions over a secret: nothing that pravo prints or records may depend on its value.
 
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::world::{has, text};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -60,7 +60,7 @@ _used: [json.Valid("1"), list.Sum([]), strings.ToUpper(""), (terraform.#compact 
 #[track_caller]
 fn run(estate: &Estate, secret: &str, code: i32, line: &str) -> String {
     let mut command = estate.command(&Vec::from_iter(line.split(' ')));
-    let output = command.env("SECRET", secret).output().unwrap();
+    let output = command.env("SECRET", secret).judged(estate);
     let printed = text(&output.stdout) + &text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{line}: {printed}");
     printed

@@ -2,7 +2,7 @@
 //! read.
 
 use crate::support::agent::Agent;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::viewer::Viewer;
 use crate::support::world::{PRAVO, World, has, text};
 use serde_json::json;
@@ -206,7 +206,7 @@ fn derived_and_decoded_secrets_are_masked_in_plugin_logs_and_messages() {
     estate.rules = json!([{"call": "plan", "log": said, "error": said}]);
     let mut plan = estate.command(&["plan"]);
     plan.env("PASS", "hush-pass").env("PRAVO_LOG", "debug");
-    let reported = text(&plan.output().unwrap().stderr);
+    let reported = text(&plan.judged(&estate).stderr);
     let masked = "saw (sensitive), (sensitive), (sensitive) and (sensitive) in a";
     assert!(reported.matches(masked).count() >= 2, "{reported}");
     assert!(!reported.to_lowercase().contains("hush"), "{reported}");
@@ -374,7 +374,7 @@ fn the_bodies_in_a_plugins_log_need_their_own_variable() {
         let mut plan = estate.command(&["plan"]);
         plan.env("TF_LOG", "debug")
             .env("PRAVO_LOG_SECRETS", shows_secrets);
-        text(&plan.output().unwrap().stderr)
+        text(&plan.judged(&estate).stderr)
     };
 
     let usual = log("");

@@ -1,8 +1,8 @@
 //! Spells addresses in the language of a root, and reads them back.
 
-use super::evidence::Snapshot;
 use super::root::{Resource, Root, Slot};
 use super::script::{Language, Selection, Shape};
+use crate::support::judge::Snapshot;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -15,7 +15,7 @@ pub(super) fn of_selection(root: &Root, selection: Selection, now: &Snapshot) ->
         Selection::FirstInstance(number) => (root.at(number), true),
     };
     let is_recorded = |label: &&String| {
-        let mut addresses = now.each_record().map(|it| &it.addr);
+        let mut addresses = now.records.iter().map(|it| &it.addr);
         addresses.any(|it| it.split(['.', '[']).any(|part| part == *label))
     };
     let former = resource.former_labels.iter().filter(is_recorded);
@@ -31,16 +31,8 @@ pub(super) fn of_first_instance(root: &Root, number: usize) -> String {
     spell(root, resource, &resource.label, true)
 }
 
-/// Returns the changes that the text of a plan shows: the instance, its address and the action.
-pub(super) fn changes_in(plan: &str) -> impl Iterator<Item = (Slot, &str, &str)> {
-    plan.lines().filter_map(|line| {
-        let (address, action) = line.trim().strip_prefix("# ")?.split_once(' ')?;
-        Some((slot_of(address)?, address, action))
-    })
-}
-
 /// Returns the instance that an address names, unless that is no `test_thing`.
-fn slot_of(address: &str) -> Option<Slot> {
+pub(super) fn slot_of(address: &str) -> Option<Slot> {
     static LABEL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bb(\d)_\d+").unwrap());
     static KEY: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\b([mk][ab]|id\d+x|\d)\b").unwrap());

@@ -76,19 +76,25 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
         _ => r"\(k)",
     };
     let mut name = format!("b{number}/{module_key}{key}/g{}/", resource.generation);
+    let joined = |number| format!(r#"strings.Join([{}], "+")"#, ids(root, number, is_inside));
+    if resource.has_lookup {
+        let name = resource.looked_up().map_or(r#""fixed""#.to_owned(), joined);
+        lines.push(format!(
+            "d{number}: $test.#Data.test_lookup & {{name: {name}}}"
+        ));
+    }
+    if resource.has(Via::DataOfProvider) {
+        lines.push(format!(
+            r#"zone{number}: $inner.#Data.test_lookup & {{name: "zone"}}"#
+        ));
+    }
+
     let mut values = Vec::new();
     for edge in &resource.edges {
-        let joined = format!(r#"strings.Join([{}], "+")"#, ids(root, edge.to, is_inside));
-        let mut look_up = |label: String, provider: &str, name: &str| {
-            lines.push(format!(
-                "{label}: {provider}.#Data.test_lookup & {{name: {name}}}"
-            ));
-            format!("{label}.answer")
-        };
         let value = match edge.via {
-            Via::Reference => joined,
-            Via::DataSource => look_up(format!("d{number}_{}", edge.to), "$test", &joined),
-            Via::DataOfProvider => look_up(format!("d{number}"), "$inner", r#""zone""#),
+            Via::Reference => joined(edge.to),
+            Via::DataSource => format!("d{number}.answer"),
+            Via::DataOfProvider => format!("zone{number}.answer"),
             Via::DependsOn | Via::Trigger | Via::Provider | Via::Ephemeral => continue,
         };
         if edge.is_in_name {
@@ -159,6 +165,7 @@ fn own_fields(root: &Root, resource: &Resource) -> Vec<String> {
     if !former.is_empty() {
         fields.push(format!("$from: [{}]", former.join(", ")));
     }
+    fields.extend(resource.import.iter().map(|id| format!("$import: {id:?}")));
     fields
 }
 

@@ -1,7 +1,7 @@
 //! Names the features of a step, and finds the pairs of them that have never met.
 
 use super::root::Root;
-use super::script::{Command, Step};
+use super::script::Step;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
@@ -14,7 +14,7 @@ pub(super) fn of_step(root: &Root, step: &Step) -> BTreeSet<String> {
         feature("language", root.language),
         feature("command", step.command),
     ]);
-    if step.command != Command::Drift {
+    if !step.command.only_looks() {
         features.insert(feature("route", step.route));
         features.insert(feature("trouble", step.trouble));
     }
@@ -53,7 +53,8 @@ pub(super) fn never_met(steps: &[&BTreeSet<String>]) -> Vec<String> {
 fn can_meet(one: &str, other: &str) -> bool {
     let are_both = |kind: &&str| one.starts_with(kind) && other.starts_with(kind);
     let needs_apply = other.starts_with("route") || other.starts_with("trouble");
-    !(EXCLUSIVE_KINDS.iter().any(are_both) || one == "command:Drift" && needs_apply)
+    let only_looks = matches!(one, "command:Drift" | "command:DiscardedPlan");
+    !(EXCLUSIVE_KINDS.iter().any(are_both) || only_looks && needs_apply)
 }
 
 fn feature(kind: &str, variant: impl Debug) -> String {

@@ -93,23 +93,26 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
 
     let module_key = if is_inside { "${var.key}" } else { "" };
     let mut name = format!("b{number}/{module_key}{key}/g{}/", resource.generation);
+    let joined = |number| format!(r#"join("+", {})"#, ids(root, number, is_inside));
+    if resource.has_lookup {
+        let name = resource.looked_up().map_or(r#""fixed""#.to_owned(), joined);
+        let header = format!(r#"data "test_lookup" "d{number}""#);
+        blocks.push(block(&header, &[format!("name = {name}")]));
+    }
+    if resource.has(Via::DataOfProvider) {
+        let header = format!(r#"data "test_lookup" "zone{number}""#);
+        blocks.push(block(
+            &header,
+            &["provider = test.inner", r#"name = "zone""#],
+        ));
+    }
+
     let mut values = Vec::new();
     for edge in &resource.edges {
-        let joined = format!(r#"join("+", {})"#, ids(root, edge.to, is_inside));
-        let mut look_up = |label: String, body: &[&str]| {
-            blocks.push(block(&format!(r#"data "test_lookup" "{label}""#), body));
-            format!("data.test_lookup.{label}.answer")
-        };
         let value = match edge.via {
-            Via::Reference => joined,
-            Via::DataSource => look_up(
-                format!("d{number}_{}", edge.to),
-                &[&format!("name = {joined}")],
-            ),
-            Via::DataOfProvider => look_up(
-                format!("d{number}"),
-                &["provider = test.inner", r#"name = "zone""#],
-            ),
+            Via::Reference => joined(edge.to),
+            Via::DataSource => format!("data.test_lookup.d{number}.answer"),
+            Via::DataOfProvider => format!("data.test_lookup.zone{number}.answer"),
             Via::DependsOn | Via::Trigger | Via::Provider | Via::Ephemeral => continue,
         };
         if edge.is_in_name {
@@ -137,6 +140,10 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
     let header = format!(r#"resource "test_thing" "{}""#, resource.label);
     blocks.push(block(&header, &body));
     blocks.extend(moves(resource));
+    blocks.extend(resource.import.iter().map(|id| {
+        let to = format!("to = test_thing.{}", resource.label);
+        block("import", &[to, format!("id = {id:?}")])
+    }));
     blocks
 }
 

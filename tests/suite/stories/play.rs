@@ -1,19 +1,26 @@
 //! Plays a story with the real program, and asks the judge after each command.
 
-use super::evidence::{self, Evidence, History, Role, Snapshot};
-use super::exclusions::open_bug;
-use super::judge::{Invariant, Violation, judge};
+use super::evidence::{Evidence, History, Role};
+use super::judge::judge;
 use super::root::Root;
-use super::script::{Command, Edit, Language, Lifecycle, Route, Selection, Step, Story, Trouble};
+use super::script::{
+    Command, Edit, Language, Lifecycle, Route, Selection, Shape, Step, Story, Trouble,
+};
 use super::workplace::{Fault, Workplace};
 use super::{address, features};
+use crate::support::judge::{
+    Invariant, Object, Run, Snapshot, Verb, Violation, open_bug, shown_changes,
+};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 
 /// How a story has gone.
+#[derive(Default)]
 pub(super) struct Outcome {
-    pub(super) finding: Option<Finding>,
+    /// A violation that no open bug explains.
+    pub(super) failure: Option<Violation>,
+    pub(super) open_bugs: BTreeSet<&'static str>,
     /// The features of each step that was reached.
     pub(super) features: Vec<BTreeSet<String>>,
     /// The number of steps that have failed without a call that changes an object.
@@ -21,22 +28,18 @@ pub(super) struct Outcome {
     pub(super) transcript: String,
 }
 
-/// The violation that has ended a story.
-pub(super) struct Finding {
-    pub(super) violation: Violation,
-    pub(super) open_bug: Option<&'static str>,
-}
+/// A violation has ended the story, since all that follows would build on it.
+struct Stop;
 
 struct Player {
     place: Workplace,
     root: Root,
     history: History,
-    /// The text of the saved plan of the present step.
-    given_plan: String,
     /// The `id`s of the objects that the present step has tried to change.
     touched: BTreeSet<String>,
-    features: Vec<BTreeSet<String>>,
-    refused: usize,
+    /// True if an apply of the present step has succeeded.
+    has_applied: bool,
+    outcome: Outcome,
 }
 
 /// The exit code of a command, or `None` after a kill.
@@ -49,21 +52,15 @@ pub(super) fn play(story: &Story) -> Outcome {
         place: Workplace::new(has_git),
         root: Root::of(story),
         history: History::default(),
-        given_plan: String::new(),
         touched: BTreeSet::new(),
-        features: Vec::new(),
-        refused: 0,
+        has_applied: false,
+        outcome: Outcome::default(),
     };
 
-    let finding = player.begin().and_then(|()| {
-        let mut steps = story.steps.iter();
-        steps.try_for_each(|it| player.step(it))
-    });
+    let (Ok(()) | Err(Stop)) = player.tell(story);
     Outcome {
-        finding: finding.err(),
-        features: player.features,
-        refused: player.refused,
         transcript: player.place.transcript,
+        ..player.outcome
     }
 }
 
@@ -77,42 +74,46 @@ fn plain_step(command: Command) -> Step {
 }
 
 impl Player {
-    fn begin(&mut self) -> Result<(), Finding> {
-        // A root without rounds would end most of its stories at its first loop.
-        let (path, setting) = match self.root.language {
+    fn tell(&mut self, story: &Story) -> Result<(), Stop> {
+        let (path, setting) = match story.language {
             Language::Folder => ("pravo.hcl", "rounds = true\n"),
             _ => ("rounds.cue", "package main\n$settings: rounds: true\n"),
         };
-        fs::write(self.place.path(path), setting).unwrap();
+        if !story.lacks_rounds {
+            fs::write(self.place.path(path), setting).unwrap();
+        }
         self.place.write(&self.root);
+        self.prepare("init")?;
 
-        let step = plain_step(Command::Whole);
-        self.run(&step, Role::Look, "init")?;
-        self.step(&step)
+        self.step(&plain_step(Command::Whole))?;
+        story.steps.iter().try_for_each(|it| self.step(it))
     }
 
-    fn step(&mut self, step: &Step) -> Result<(), Finding> {
+    fn step(&mut self, step: &Step) -> Result<(), Stop> {
         self.place.log(&format!("\n== {step:?}"));
         let main = self.root.clone();
-        let branch = format!("branch{}", self.features.len());
+        let branch = format!("branch{}", self.outcome.features.len());
         if step.command.is_on_branch() {
             self.place.git(&format!("checkout -qb {branch}"));
         }
 
         for edit in &step.edits {
-            self.edit(edit);
+            self.edit(edit)?;
         }
         self.place.write(&self.root);
         self.history.has_had_protection |= self
             .root
             .any(|it| it.lifecycle == Lifecycle::PreventDestroy);
-        self.features.push(features::of_step(&self.root, step));
+        self.outcome
+            .features
+            .push(features::of_step(&self.root, step));
 
         self.touched.clear();
-        self.given_plan.clear();
+        self.has_applied = false;
         self.history.is_overtaken = false;
         let code = match (step.command, step.route) {
-            (Command::Drift, _) => self.run(step, Role::Look, "drift")?.0,
+            (Command::Drift, _) => self.run(step, Role::Look, "drift")?.code,
+            (Command::DiscardedPlan, _) => self.run(step, Role::Look, "plan")?.code,
             (_, Route::Direct) => {
                 let line = format!("apply -auto-approve {}", self.flags(step.command));
                 self.apply(step, &line)?
@@ -120,17 +121,21 @@ impl Player {
             _ => self.plan_and_apply(step)?,
         };
         if !matches!(code, Some(0 | 2)) && self.touched.is_empty() {
-            self.refused += 1;
+            self.outcome.refused += 1;
         }
 
         if step.command.is_on_branch() {
             self.leave_branch(step, &branch, main, code);
             return Ok(());
         }
+        if step.command == Command::DiscardedPlan {
+            self.root.return_to(main);
+        }
 
         self.history.is_main_applied = code == Some(0) && step.command.is_whole();
-        if self.history.is_main_applied && !self.history.has_open_branch {
-            self.root.forget_moves();
+        self.history.has_skipped_commit |= !self.history.is_main_applied;
+        if self.history.is_main_applied && !self.history.has_open_branch && self.has_applied {
+            self.root.tidy_up();
             self.history.relabelled.clear();
         }
         Ok(())
@@ -142,6 +147,11 @@ impl Player {
         if step.command == Command::SquashedBranch && code == Some(0) {
             self.place.git(&format!("merge -q --squash {branch}"));
             self.place.git("commit -q --allow-empty -m squash");
+
+            // The next job has a fresh clone, which lacks the commits of the branch.
+            self.place.git(&format!("branch -qD {branch}"));
+            self.place.git("reflog expire --expire=now --all");
+            self.place.git("prune");
             return;
         }
 
@@ -150,14 +160,19 @@ impl Player {
                 self.history.relabelled.insert(*number);
             }
         }
+
+        // A branch also applies what it needs of `main`, but that is not its own work.
+        let objects = self.snapshot().objects.into_values();
+        let own = objects
+            .filter(|it| self.touched.contains(&it.id) && self.root.differs_in(&main, &it.slot()));
+        let own = own.filter(|_| code == Some(0)).map(|it| it.id);
+        self.history.unmerged.extend(own);
+
         self.root.return_to(main);
         self.history.has_open_branch = true;
-        if code == Some(0) {
-            self.history.unmerged.append(&mut self.touched);
-        }
     }
 
-    fn edit(&mut self, edit: &Edit) {
+    fn edit(&mut self, edit: &Edit) -> Result<(), Stop> {
         let before = self.root.clone();
         self.root.edit(edit);
 
@@ -165,55 +180,87 @@ impl Player {
             Edit::Rename(it) | Edit::Remove(it) => {
                 self.history.relabelled.insert(before.at(it).number);
             }
-            Edit::Taint(it) => {
-                let now = self.snapshot();
-                let number = before.at(it).number;
-                let records = now.each_record();
-                let of_block = records.filter(|it| it.attributes.slot().number == number);
-                if let Some(record) = of_block.min_by_key(|it| &it.addr) {
-                    self.place.pravo(&format!("taint {}", record.addr), None);
+            // A root in CUE has no such command.
+            Edit::Taint(it) if self.root.language == Language::Folder => {
+                if let Some((address, _)) = self.first_record(it) {
+                    self.prepare(&format!("taint {address}"))?;
                 }
             }
-            Edit::UpdateByHand(it) | Edit::DeleteByHand(it) => {
-                self.change_by_hand(before.at(it).number, matches!(edit, Edit::DeleteByHand(_)));
+            Edit::Import(it) => self.import(it)?,
+            Edit::UpgradeProvider => {
+                self.place.release_provider();
+                self.history.has_had_upgrade = true;
+                self.prepare("init -upgrade")?;
             }
-            Edit::StartFromTfstate => self.start_from_tfstate(),
+            Edit::UpdateByHand(it) | Edit::DeleteByHand(it) => {
+                self.change_by_hand(it, matches!(edit, Edit::DeleteByHand(_)));
+            }
+            Edit::StartFromTfstate => self.start_from_tfstate()?,
             _ => {}
         }
+        Ok(())
+    }
+
+    /// Returns the first address that is recorded for a block, with its object.
+    fn first_record(&self, number: usize) -> Option<(String, Object)> {
+        let number = self.root.at(number).number;
+        let records = self.snapshot().records.into_iter();
+        let of_block = records.filter(|it| it.attributes.slot().number == number);
+        let plain = of_block.filter(|it| !it.is_gone && it.deposed.is_empty());
+        plain
+            .map(|it| (it.addr, it.attributes))
+            .min_by_key(|it| it.0.clone())
+    }
+
+    /// Only a root module can have an `import` block.
+    fn import(&mut self, number: usize) -> Result<(), Stop> {
+        let resource = self.root.at(number);
+        let can_import = resource.shape == Shape::Single
+            && !self.root.is_in_module(resource.number)
+            && self.root.language != Language::CalledModule;
+        let Some((address, object)) = self.first_record(number).filter(|_| can_import) else {
+            return Ok(());
+        };
+
+        self.root.import(number, &object.id);
+        self.history.unmerged.remove(&object.id);
+        self.history.parted.insert(object.id);
+        self.history.is_main_applied = false;
+        self.prepare(&format!("state rm -auto-approve {address}"))
     }
 
     fn change_by_hand(&mut self, number: usize, is_delete: bool) {
-        let objects = self.snapshot().objects.into_values();
-        let of_block = objects.filter(|it| it.slot().number == number);
-        let Some(object) = of_block.min_by_key(|it| it.name.clone()) else {
+        let Some((_, object)) = self.first_record(number) else {
+            return;
+        };
+        let path = self.place.path(&format!("cloud/objects/{}", object.id));
+        let Ok(stored) = fs::read(&path) else {
             return;
         };
         self.place.log(&format!("(by hand: {})", object.name));
+        self.history.has_drift = true;
         self.history.unmerged.remove(&object.id);
 
-        let path = self.place.path(&format!("cloud/objects/{}", object.id));
         if is_delete {
             fs::remove_file(path).unwrap();
             self.history.parted.insert(object.id);
         } else {
-            let mut stored: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+            let mut stored: Value = serde_json::from_slice(&stored).unwrap();
             stored["note"] = "by hand".into();
             fs::write(path, stored.to_string()).unwrap();
         }
     }
 
     /// Terraform's file knows nothing of branches, and lacks what a killed apply has done.
-    fn start_from_tfstate(&mut self) {
+    fn start_from_tfstate(&mut self) -> Result<(), Stop> {
         let history = &self.history;
-        let now = self.snapshot();
-        let is_whole = !history.has_had_kill && !history.has_open_branch;
-        if is_whole && now.published.is_some() && now.records.is_some() {
-            self.place.log("$ rm -r pravo.state");
-            fs::remove_dir_all(self.place.path("pravo.state")).unwrap();
-            let (code, printed) = self.place.pravo("state import-tfstate", None);
-            assert_eq!(code, Some(0), "{printed}");
-            self.history.is_main_applied = false;
+        if history.has_had_kill || history.has_open_branch || self.snapshot().published.is_none() {
+            return Ok(());
         }
+        self.place.log("$ rm -r pravo.state");
+        fs::remove_dir_all(self.place.path("pravo.state")).unwrap();
+        self.history.is_main_applied = false;
+        self.prepare("state import-tfstate")
     }
 
     fn flags(&self, command: Command) -> String {
@@ -223,7 +270,7 @@ impl Player {
             String::from_iter(addresses.map(|it| format!(" {flag}={it}")))
         };
         match command {
-            Command::Whole | Command::Drift => "-refresh=all".to_owned(),
+            Command::Whole | Command::Drift | Command::DiscardedPlan => "-refresh=all".to_owned(),
             Command::Quick => "-minimal-refresh".to_owned(),
             Command::Target(it) => each("-only", it),
             Command::Exclude(it) => each("-except", it),
@@ -237,19 +284,19 @@ impl Player {
         }
     }
 
-    fn plan_and_apply(&mut self, step: &Step) -> Result<Code, Finding> {
+    fn plan_and_apply(&mut self, step: &Step) -> Result<Code, Stop> {
         let keep = match step.route {
             Route::Stored => "-store",
             _ => "-out=next.plan",
         };
         let flags = self.flags(step.command);
         let line = format!("plan -detailed-exitcode {keep} {flags}");
-        let (code, printed) = self.run(step, Role::Look, &line)?;
+        let plan = self.run(step, Role::Look, &line)?;
 
         // A plan without changes is not stored.
         let needs_changes = matches!(step.route, Route::Pipeline | Route::Stored);
-        if code != Some(2) && (code != Some(0) || needs_changes) {
-            return Ok(code);
+        if plan.code != Some(2) && (plan.code != Some(0) || needs_changes) {
+            return Ok(plan.code);
         }
         if let Trouble::Colleague(number) = step.trouble {
             let colleague = plain_step(Command::ReplaceFlag(number));
@@ -257,57 +304,48 @@ impl Player {
             self.run(&colleague, Role::Apply, &line)?;
             self.history.is_overtaken = true;
         }
-        self.given_plan = printed;
 
         if step.route == Route::Stored {
-            return self.apply_stored(step);
+            let id = plan.printed.split_whitespace().last().unwrap();
+            self.prepare("plan list")?;
+            return self.apply(step, &format!("apply {id}"));
         }
 
-        let changes = address::changes_in(&self.given_plan).filter(|it| it.2.contains(" be "));
-        let first = changes.min().filter(|_| step.route == Route::InParts);
-        if let Some(line) = first.map(|it| format!("apply next.plan -only {}", it.1)) {
-            self.run(step, Role::Part, &line)?;
+        let changes = shown_changes(&plan.printed).into_iter();
+        let changes = changes.filter(|it| it.action.contains(" be "));
+        let first = changes.filter_map(|it| Some((address::slot_of(it.address)?, it.address)));
+        if let Some((_, address)) = first.min().filter(|_| step.route == Route::InParts) {
+            self.run(
+                step,
+                Role::Part,
+                &format!("apply next.plan -only {address}"),
+            )?;
         }
         self.apply(step, "apply next.plan")
     }
 
-    fn apply_stored(&mut self, step: &Step) -> Result<Code, Finding> {
-        let id = self
-            .given_plan
-            .split_whitespace()
-            .last()
-            .unwrap()
-            .to_owned();
-        let (_, listing) = self.place.pravo("plan list", None);
-        let line = listing.lines().find(|it| it.contains(&id));
-        let is_stale = line.is_some_and(|it| it.contains(" stale") && !it.contains("may"));
-
-        let code = self.apply(step, &format!("apply {id}"))?;
-        if is_stale && code == Some(0) {
-            let what = "the listing says stale, and the apply succeeds".to_owned();
-            let invariant = Invariant::OneVerdict;
-            return Err(Finding {
-                violation: Violation { invariant, what },
-                open_bug: None,
-            });
-        }
-        Ok(code)
-    }
-
-    fn apply(&mut self, step: &Step, line: &str) -> Result<Code, Finding> {
-        let (code, _) = self.run(step, Role::Apply, line)?;
+    fn apply(&mut self, step: &Step, line: &str) -> Result<Code, Stop> {
+        let code = self.run(step, Role::Apply, line)?.code;
         if code != Some(0) {
             return Ok(code);
         }
-
+        self.has_applied = true;
+        self.history.has_drift &= step.command != Command::Whole;
         if step.trouble == Trouble::Retry {
             self.run(step, Role::Retry, line)?;
+            return Ok(code);
         }
-        if !matches!(step.command, Command::ReplaceFlag(_)) {
-            let line = format!(
-                "plan -read-only -detailed-exitcode {}",
-                self.flags(step.command)
-            );
+
+        // The work of an open branch counts as a change of `main`. And the next plan may read an
+        // object that this one had no reason to read.
+        let has_work_left = match step.command {
+            Command::ReplaceFlag(_) => true,
+            Command::SkipUnmerged if self.history.has_open_branch => true,
+            _ => self.history.has_drift,
+        };
+        if !has_work_left {
+            let flags = self.flags(step.command);
+            let line = format!("plan -read-only -detailed-exitcode {flags}");
             self.run(step, Role::Recheck, &line)?;
         }
         Ok(code)
@@ -317,50 +355,66 @@ impl Player {
         Snapshot::take(&self.place.path(""))
     }
 
-    /// Runs a command and judges it. Returns its exit code and what it has printed.
-    fn run(&mut self, step: &Step, role: Role, line: &str) -> Result<(Code, String), Finding> {
-        let before = self.snapshot();
-        let fault = Fault::of(step.trouble, &self.root).filter(|_| role == Role::Apply);
-        let (code, printed) = self.place.pravo(line, fault);
-        let after = self.snapshot();
+    /// Runs a command that makes no plan, and judges it.
+    fn prepare(&mut self, line: &str) -> Result<(), Stop> {
+        let lost = std::mem::take(&mut self.history.lost);
+        self.run(&plain_step(Command::Whole), Role::Look, line)?;
+        self.history.lost = lost;
+        Ok(())
+    }
 
-        let calls = evidence::take_calls(&self.place.path(""));
-        for call in calls.iter().filter(|it| !it.has_ended) {
-            let object = &call.object;
-            self.place
-                .log(&format!("  {:?} {} {}", call.verb, object.id, object.name));
-            self.touched.insert(object.id.clone());
-            if code.is_none() {
-                self.history.parted.insert(object.id.clone());
-            }
+    /// Runs a command and judges it.
+    fn run(&mut self, step: &Step, role: Role, line: &str) -> Result<Run, Stop> {
+        let fault = Fault::of(step.trouble, &self.root).filter(|_| role == Role::Apply);
+        let mut run = self.place.pravo(line, fault);
+        run.is_recheck = role == Role::Recheck;
+
+        let touched = Vec::from_iter(run.started().map(|it| it.object.id.clone()));
+        self.touched.extend(touched.clone());
+        if run.code.is_none() {
+            self.history.parted.extend(touched);
+            self.history.has_had_kill = true;
         }
-        self.history.has_had_kill |= code.is_none();
 
         let seen = Evidence {
+            run: &run,
             root: &self.root,
             history: &self.history,
             command: step.command,
             route: step.route,
             role,
-            code,
-            printed: &printed,
-            given_plan: &self.given_plan,
-            calls: &calls,
-            before: &before,
-            after: &after,
         };
-        if let Some(violation) = judge(&seen) {
-            let open_bug = open_bug(&seen, &violation);
-            return Err(Finding {
-                violation,
-                open_bug,
-            });
-        }
+        self.outcome.add(&run, judge(&seen))?;
 
         // What a command was asked to change no longer belongs to a branch.
-        for call in &calls {
+        for call in &run.calls {
             self.history.unmerged.remove(&call.object.id);
         }
-        Ok((code, printed))
+
+        let recorded = run.after.recorded_ids();
+        let is_lost =
+            |it: &&Object| run.after.objects.contains_key(&it.id) && !recorded.contains(&&it.id);
+        self.history.lost = run.tried(Verb::Create).filter(is_lost).cloned().collect();
+        Ok(run)
+    }
+}
+
+impl Outcome {
+    /// Notes the violations of a command. A story goes on after a known bug in a command that only
+    /// looks, and after one in the outputs, which no later step reads.
+    fn add(&mut self, run: &Run, violations: Vec<Violation>) -> Result<(), Stop> {
+        let mut result = Ok(());
+        for violation in violations {
+            if violation.invariant != Invariant::Outputs && (run.line.is_apply() || run.is_recheck)
+            {
+                result = Err(Stop);
+            }
+            let Some(name) = open_bug(run, &violation) else {
+                self.failure = Some(violation);
+                return Err(Stop);
+            };
+            self.open_bugs.insert(name);
+        }
+        result
     }
 }

@@ -1,7 +1,7 @@
 //! Lists the reasons for which a command may fail, each with what a story must contain for it.
 
 use super::evidence::{Evidence, Role};
-use super::script::{Command, Selection, Shape, Via};
+use super::script::{Command, Route, Selection, Shape, Via};
 
 /// A text of the error, and the test of whether the story gives grounds for it.
 type Reason = (&'static str, fn(&Evidence) -> bool);
@@ -20,7 +20,7 @@ const REASONS: &[Reason] = &[
         it.command != Command::Drift && !it.history.relabelled.is_empty()
     }),
     ("there is no such resource", |it| {
-        let mut records = it.before.each_record();
+        let mut records = it.before.records.iter();
         let has_instance = records.any(|it| it.attributes.slot().module_key() == Some("mb"));
         let names_instance = it.command.selection() == Some(Selection::ModuleInstance);
         names_instance && !has_instance || matches!(it.role, Role::Recheck | Role::Retry)
@@ -28,12 +28,26 @@ const REASONS: &[Reason] = &[
     ("this branch needs", is_beside_other_work),
     ("is not closed under dependencies", is_beside_other_work),
     ("cannot be configured before other changes", |it| {
-        it.command == Command::Drift
+        let label = &it.root.at(0).label;
+        let mut records = it.before.records.iter();
+        let has_source = records.any(|it| it.addr.ends_with(label) && !it.is_gone);
+        let is_excluded = matches!(it.command, Command::Exclude(_));
+        it.command == Command::Drift || is_excluded || it.command.is_destroy() && !has_source
     }),
+    ("one command has to apply this plan and the next", |it| {
+        let is_direct = it.route == Route::Direct && !it.root.lacks_rounds;
+        !is_direct && it.root.has_rounds() && it.root.any(|it| it.has(Via::Trigger))
+    }),
+    ("to import", |it| {
+        let is_missing = |id: &String| !it.before.objects.contains_key(id);
+        it.root.any(|it| it.import.as_ref().is_some_and(is_missing))
+    }),
+    ("-allow-skipped", |it| it.history.has_skipped_commit),
+    ("can't be checked for drift", |it| it.root.has_rounds()),
     ("can't be read before its provider is configured", |it| {
         it.root.any(|it| it.has(Via::DataOfProvider))
     }),
-    ("give one -replace for each instance", |it| {
+    ("Error: -replace ", |it| {
         it.root.any(|it| it.shape == Shape::Loop)
     }),
     ("prevent_destroy", |it| it.history.has_had_protection),
@@ -56,7 +70,11 @@ pub(super) fn needless(seen: &Evidence) -> Option<String> {
     }
     let mut lines = seen.printed.lines();
     let error = lines.find(|it| it.starts_with("Error")).unwrap_or_default();
-    Some(format!("exit code {}: {error}", seen.code?))
+    let when = match seen.history.has_had_upgrade {
+        true => " after an upgrade",
+        false => "",
+    };
+    Some(format!("exit code {}{when}: {error}", seen.code?))
 }
 
 fn is_partial(seen: &Evidence) -> bool {

@@ -22,6 +22,7 @@ pub(super) struct Slot {
 pub(super) struct Root {
     pub(super) language: Language,
     pub(super) has_module: bool,
+    pub(super) lacks_rounds: bool,
     module_size: usize,
     /// True once a block has used the provider `inner`, which its records may still need.
     pub(super) has_inner_provider: bool,
@@ -41,6 +42,10 @@ pub(super) struct Resource {
     pub(super) former_labels: Vec<String>,
     pub(super) generation: usize,
     pub(super) note: usize,
+    /// True once an edge has led through the block's data source, which then stays.
+    pub(super) has_lookup: bool,
+    /// The `id` of the object that the text imports.
+    pub(super) import: Option<String>,
     size: usize,
 }
 
@@ -53,6 +58,12 @@ impl Slot {
 impl Resource {
     pub(super) fn has(&self, via: Via) -> bool {
         self.edges.iter().any(|it| it.via == via)
+    }
+
+    /// Returns the number of the block whose `id`s its data source looks up.
+    pub(super) fn looked_up(&self) -> Option<usize> {
+        let edge = self.edges.iter().find(|it| it.via == Via::DataSource)?;
+        Some(edge.to)
     }
 
     /// Returns the keys of a `count` or `for_each`.
@@ -70,6 +81,7 @@ impl Root {
         let mut root = Self {
             language: story.language,
             has_module: story.has_module,
+            lacks_rounds: story.lacks_rounds,
             module_size: MODULE_KEYS.len(),
             has_inner_provider: false,
             resources: BTreeMap::new(),
@@ -122,6 +134,16 @@ impl Root {
         keys.map(|key| Slot { number, key }).collect()
     }
 
+    /// Returns true if another text lacks an instance, or gives it other literal values.
+    pub(super) fn differs_in(&self, other: &Self, slot: &Slot) -> bool {
+        let values = |root: &Self| {
+            let resource = root.resources.get(&slot.number)?;
+            let is_declared = root.slots(resource, "").contains(slot);
+            is_declared.then_some((resource.generation, resource.note))
+        };
+        values(self) != values(other)
+    }
+
     /// Returns the numbers of the blocks that a selection names.
     pub(super) fn selected(&self, selection: Selection) -> BTreeSet<usize> {
         match selection {
@@ -171,14 +193,19 @@ impl Root {
             Edit::DropEdges(it) => self.at_mut(it).edges.clear(),
             Edit::SetLifecycle(it, lifecycle) => self.at_mut(it).lifecycle = lifecycle,
             Edit::Taint(_) | Edit::UpdateByHand(_) | Edit::DeleteByHand(_) => {}
-            Edit::StartFromTfstate => {}
+            Edit::Import(_) | Edit::UpgradeProvider | Edit::StartFromTfstate => {}
         }
     }
 
-    /// Deletes the `moved` blocks, as people do once those are applied.
-    pub(super) fn forget_moves(&mut self) {
+    pub(super) fn import(&mut self, number: usize, id: &str) {
+        self.at_mut(number).import = Some(id.to_owned());
+    }
+
+    /// Deletes the `moved` and `import` blocks, as people do once those are applied.
+    pub(super) fn tidy_up(&mut self) {
         for resource in self.resources.values_mut() {
             resource.former_labels.clear();
+            resource.import = None;
         }
     }
 
@@ -207,7 +234,9 @@ impl Root {
             former_labels: Vec::new(),
             generation: self.edits,
             note: self.edits,
-            size: 2,
+            has_lookup: false,
+            import: None,
+            size: if block.is_small { 1 } else { 2 },
         };
         self.resources.insert(number, resource);
 
@@ -242,8 +271,12 @@ impl Root {
         }
         self.has_inner_provider |= matches!(edge.via, Via::Provider | Via::DataOfProvider);
 
-        let edges = &mut self.at_mut(number).edges;
-        edges.retain(|it| (it.via, it.to) != (edge.via, edge.to));
-        edges.push(edge);
+        // A block has one data source, which a new edge leads elsewhere.
+        let is_lookup = edge.via == Via::DataSource;
+        let resource = self.at_mut(number);
+        resource.has_lookup |= is_lookup;
+        let is_replaced = |it: &Edge| it.via == edge.via && (it.to == edge.to || is_lookup);
+        resource.edges.retain(|it| !is_replaced(it));
+        resource.edges.push(edge);
     }
 }

@@ -11,6 +11,9 @@ pub(super) struct Story {
     pub(super) language: Language,
     /// True if the blocks 2 and 3 lie in a module with instances.
     pub(super) has_module: bool,
+    /// True if the root does not set `rounds`.
+    #[serde(default)]
+    pub(super) lacks_rounds: bool,
     /// The blocks from 1 on. Block 0 is always there, and has one instance.
     pub(super) blocks: Vec<Block>,
     pub(super) steps: Vec<Step>,
@@ -27,6 +30,9 @@ pub(super) enum Language {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(super) struct Block {
     pub(super) shape: Shape,
+    /// True if a `count` or `for_each` begins with one instance, and not with two.
+    #[serde(default)]
+    pub(super) is_small: bool,
     pub(super) lifecycle: Lifecycle,
     pub(super) edges: Vec<Edge>,
 }
@@ -95,9 +101,14 @@ pub(super) enum Edit {
     Rename(usize),
     Move(usize),
     AddEdge(usize, Edge),
+    /// A data source stays, and looks up a fixed name.
     DropEdges(usize),
     SetLifecycle(usize, Lifecycle),
     Taint(usize),
+    /// Removes the record of a single instance, and lets the text import its object.
+    Import(usize),
+    /// Installs a newer provider, whose schema has a higher version.
+    UpgradeProvider,
     UpdateByHand(usize),
     DeleteByHand(usize),
     /// Leaves only Terraform's file, from which the next command takes its records.
@@ -116,9 +127,11 @@ pub(super) enum Command {
     Drift,
     /// Applies the edits on a branch with `-base`, and leaves it open.
     OpenBranch,
-    /// Does the same, and then squashes the branch into `main`.
+    /// Does the same, squashes the branch into `main`, and deletes it.
     SquashedBranch,
     SkipUnmerged,
+    /// Plans the edits and takes them back.
+    DiscardedPlan,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
@@ -156,6 +169,10 @@ pub(super) enum Trouble {
 impl Command {
     pub(super) fn is_on_branch(self) -> bool {
         matches!(self, Self::OpenBranch | Self::SquashedBranch)
+    }
+
+    pub(super) fn only_looks(self) -> bool {
+        matches!(self, Self::Drift | Self::DiscardedPlan)
     }
 
     pub(super) fn is_destroy(self) -> bool {

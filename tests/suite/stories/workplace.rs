@@ -4,9 +4,12 @@ use super::root::Root;
 use super::script::{Language, Trouble};
 use super::{cue, hcl};
 use crate::support::estate::Estate;
+use crate::support::judge::{Run, Witness};
+use crate::support::world::World;
 use serde_json::json;
 use std::fs::{self, File};
 use std::path::PathBuf;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// A command that takes longer than this hangs.
@@ -17,7 +20,10 @@ const IGNORED: &str = "*\n!*/\n!main.tf\n!*.cue\n!pravo.hcl\n.terraform/\n.pravo
 
 pub(super) struct Workplace {
     estate: Estate,
+    witness: Witness,
     has_git: bool,
+    /// The minor version of the provider, and the version of its schema.
+    release: usize,
     /// The text that was last written.
     text: String,
     /// The texts, the commands and what those have printed.
@@ -26,15 +32,16 @@ pub(super) struct Workplace {
 
 impl Workplace {
     pub(super) fn new(has_git: bool) -> Self {
-        let estate = Estate::empty("6");
-        estate.world.write("cloud/journal", "");
+        let estate = Estate::with_mirror();
         for dir in ["cloud/objects", "cloud/numbers"] {
-            fs::create_dir(estate.world.dir.join(dir)).unwrap();
+            fs::create_dir_all(estate.world.dir.join(dir)).unwrap();
         }
 
         let mut workplace = Self {
             estate,
+            witness: Witness::default(),
             has_git,
+            release: 0,
             text: String::new(),
             transcript: String::new(),
         };
@@ -101,46 +108,62 @@ impl Workplace {
         assert!(output.status.success(), "git {line}: {output:?}");
     }
 
-    /// Runs pravo. Returns its exit code, or `None` after a kill, and all that it has printed.
-    pub(super) fn pravo(&mut self, line: &str, trouble: Option<Fault>) -> (Option<i32>, String) {
+    /// Releases a newer provider, which `init -upgrade` installs.
+    pub(super) fn release_provider(&mut self) {
+        self.release += 1;
+        self.estate.release(&format!("1.{}.0", self.release));
+        self.estate.rules = json!([{"call": "schema", "version": self.release}]);
+    }
+
+    /// Runs pravo, and returns what the judge may see of that.
+    pub(super) fn pravo(&mut self, line: &str, trouble: Option<Fault>) -> Run {
         if let Some(Fault { number, effect }) = trouble {
             let fault = json!({"name": format!("b{number}/"), "effect": effect});
             self.estate.world.write("cloud/fault", fault.to_string());
             self.log(&format!("(the cloud has the fault {fault})"));
         }
 
-        let printed = File::create(self.path("printed")).unwrap();
-        let mut command = self
-            .estate
-            .command(&Vec::from_iter(line.split_whitespace()));
+        let words = Vec::from_iter(line.split_whitespace());
+        let mut command = self.estate.command(&words);
         command.env_remove("TEST_LOG");
         command.env("TEST_CLOUD", self.path("cloud"));
-        command.stdout(printed.try_clone().unwrap()).stderr(printed);
-        let mut child = command.spawn().unwrap();
+        let world = &self.estate.world;
+        let run = self.witness.watch(&mut command, |it| execute(world, it));
 
-        let started = Instant::now();
-        let status = loop {
-            if let Some(status) = child.try_wait().unwrap() {
-                break status;
-            }
-            let is_late = started.elapsed() > TIME_LIMIT;
-            if is_late || self.path("cloud/hanging").exists() {
-                child.kill().unwrap();
-            }
-            assert!(!is_late, "{}pravo {line} hangs", self.transcript);
-            std::thread::sleep(Duration::from_millis(3));
-        };
-
-        fs::remove_file(self.path("cloud/fault")).ok();
-        if status.code().is_none() {
-            self.estate.world.wait_for_silence();
+        self.log(&format!("$ pravo {line}\n{}({:?})", run.printed, run.code));
+        for call in run.started() {
+            self.log(&format!("  {call} {}", call.object.id));
         }
-        fs::remove_file(self.path("cloud/hanging")).ok();
-
-        let printed = self.estate.world.read("printed");
-        self.log(&format!("$ pravo {line}\n{printed}({status})"));
-        (status.code(), printed)
+        run
     }
+}
+
+/// Runs a command, and kills it once the cloud hangs. Returns its exit code and what it printed.
+fn execute(world: &World, command: &mut Command) -> (Option<i32>, String) {
+    let printed = File::create(world.dir.join("printed")).unwrap();
+    command.stdout(printed.try_clone().unwrap()).stderr(printed);
+    let mut child = command.spawn().unwrap();
+
+    let hanging = world.dir.join("cloud/hanging");
+    let started = Instant::now();
+    let status = loop {
+        if let Some(status) = child.try_wait().unwrap() {
+            break status;
+        }
+        let is_late = started.elapsed() > TIME_LIMIT;
+        if is_late || hanging.exists() {
+            child.kill().unwrap();
+        }
+        assert!(!is_late, "{command:?} hangs");
+        std::thread::sleep(Duration::from_millis(5));
+    };
+
+    fs::remove_file(world.dir.join("cloud/fault")).ok();
+    if status.code().is_none() {
+        world.wait_for_silence();
+    }
+    fs::remove_file(hanging).ok();
+    (status.code(), world.read("printed"))
 }
 
 /// What the cloud does wrong for the objects of one block.

@@ -1,8 +1,9 @@
 //! An estate whose plugin is the provider of the tests.
 
+use super::judge::{Invariant, Run, Witness, open_bug, violations};
 use super::world::{PRAVO, World, platform, provider, text};
 use serde_json::{Value, json};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, Command, Output, Stdio};
@@ -33,33 +34,41 @@ pub(crate) struct Estate {
     pub(crate) rules: Value,
     /// The person who runs the commands, whose identity is in `people/NAME`.
     who: Cell<&'static str>,
+    witness: RefCell<Witness>,
+    waived: RefCell<Vec<Invariant>>,
+    /// The number of commands that the judge has not seen end. Those may still be running.
+    unwatched: Cell<usize>,
 }
 
 impl Estate {
     /// A plugin that is run as it lies there, with whatever version.
     pub(crate) fn new(protocol: &'static str, resources: &str) -> Self {
-        Self::empty(protocol).begun(resources)
-    }
-
-    /// Like [`Self::new`], without a root.
-    pub(crate) fn empty(protocol: &'static str) -> Self {
-        let config = "dev_overrides { \"acme/test\" = \"plugins\" }";
-        let estate = Self::with(protocol, config);
+        let estate = Self::with(protocol, "dev_overrides { \"acme/test\" = \"plugins\" }");
         let link = estate.world.dir.join("plugins/terraform-provider-test");
         std::os::unix::fs::symlink(provider(), link).unwrap();
-        estate
+        estate.begun(resources)
     }
 
     /// A plugin with a version, which the lock file names.
     pub(crate) fn installed(resources: &str) -> Self {
+        Self::with_mirror().begun(resources)
+    }
+
+    /// Like [`Self::installed`], without a root.
+    pub(crate) fn with_mirror() -> Self {
         let estate = Self::with("6", "filesystem_mirror { path = \"plugins\" }");
-        let directory = "plugins/registry.opentofu.org/acme/test/1.0.0";
+        estate.release("1.0.0");
+        estate
+    }
+
+    /// Adds a version of the plugin to the mirror.
+    pub(crate) fn release(&self, version: &str) {
+        let directory = format!("plugins/registry.opentofu.org/acme/test/{version}");
         let path = format!("{directory}/{}/terraform-provider-test", platform());
         let program = format!("#!/bin/sh\nexec '{}'\n", provider().display());
-        estate.world.write(&path, program);
-        let path = estate.world.dir.join(path);
+        self.world.write(&path, program);
+        let path = self.world.dir.join(path);
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
-        estate.begun(resources)
     }
 
     fn with(protocol: &'static str, config: &str) -> Self {
@@ -72,6 +81,9 @@ impl Estate {
             protocol,
             rules: json!([]),
             who: Cell::new("ada"),
+            witness: RefCell::default(),
+            waived: RefCell::default(),
+            unwatched: Cell::new(0),
         }
     }
 
@@ -103,6 +115,7 @@ impl Estate {
 
     /// Like [`Self::command`], for another program that runs the same provider.
     pub(crate) fn command_of(&self, program: &str, words: &[&str]) -> Command {
+        self.unwatched.update(|it| it + 1);
         let mut command = self.world.command(program);
         command
             .args(words)
@@ -115,8 +128,67 @@ impl Estate {
         command
     }
 
+    /// Lets a test break an invariant from now on. Say why where you call this.
+    pub(crate) fn waive(&self, invariant: Invariant) {
+        self.waived.borrow_mut().push(invariant);
+    }
+
+    fn has_waived(&self, invariant: Invariant) -> bool {
+        self.waived.borrow().contains(&invariant)
+    }
+
+    #[track_caller]
     pub(crate) fn run(&self, words: &[&str]) -> Output {
-        self.command(words).output().unwrap()
+        self.command(words).judged(self)
+    }
+
+    #[track_caller]
+    fn run_and_judge(&self, command: &mut Command) -> Output {
+        let (output, run) = self.watch(command);
+        self.judge(&run);
+
+        let has_changed = run.has_succeeded() && run.has_used_state() && !run.calls.is_empty();
+        // Under rules, the provider may never be satisfied, or may hold a call back.
+        let may_recheck = self.rules == json!([]) && !self.has_waived(Invariant::Complete);
+        if let Some(words) = run.line.recheck().filter(|_| has_changed && may_recheck) {
+            let mut plan = self.command(&[]);
+            let variables = command.get_envs();
+            plan.envs(variables.filter_map(|(name, value)| Some((name, value?))));
+            plan.args(words).env_remove("TEST_LOG");
+            plan.current_dir(command.get_current_dir().unwrap());
+
+            let (_, mut recheck) = self.watch(&mut plan);
+            recheck.is_recheck = true;
+            self.judge(&recheck);
+        }
+        output
+    }
+
+    fn watch(&self, command: &mut Command) -> (Output, Run) {
+        let mut kept = None;
+        let mut run = self.witness.borrow_mut().watch(command, |command| {
+            let output = kept.insert(command.output().unwrap());
+            let printed = text(&output.stdout) + &text(&output.stderr);
+            (output.status.code(), printed)
+        });
+
+        self.unwatched.update(|it| it.saturating_sub(1));
+        if self.unwatched.get() > 0 {
+            run.forget_surroundings();
+        }
+        (kept.unwrap(), run)
+    }
+
+    #[track_caller]
+    fn judge(&self, run: &Run) {
+        let mut found = violations(run);
+        found.retain(|it| !self.has_waived(it.invariant) && open_bug(run, it).is_none());
+        assert!(
+            found.is_empty(),
+            "{found:?}\n{:?}\n{}",
+            run.line,
+            run.printed
+        );
     }
 
     /// Runs a command that must succeed, and gives what it prints.
@@ -235,5 +307,18 @@ impl Estate {
 
     pub(crate) fn forget(&self) {
         let _ = fs::remove_file(self.world.dir.join("log"));
+    }
+}
+
+/// Lets the judge see a command from [`Estate::command`].
+pub(crate) trait Judged {
+    /// Runs the command to its end, and fails if it breaks an invariant.
+    fn judged(&mut self, estate: &Estate) -> Output;
+}
+
+impl Judged for Command {
+    #[track_caller]
+    fn judged(&mut self, estate: &Estate) -> Output {
+        estate.run_and_judge(self)
     }
 }

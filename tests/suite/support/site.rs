@@ -1,6 +1,6 @@
 //! A place for the state of one test, on a store of any cloud.
 
-use super::estate::Estate;
+use super::estate::{Estate, Judged};
 use super::things::fresh;
 use super::world::text;
 use pravo_model::BucketLocation;
@@ -129,8 +129,7 @@ pub(crate) fn run_at(site: &Site, estate: &Estate, code: i32, line: &str) -> Str
     let output = estate
         .command(&Vec::from_iter(line.split(' ')))
         .envs(site.variables())
-        .output()
-        .unwrap();
+        .judged(estate);
 
     let printed = text(&output.stdout) + &text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{printed}");

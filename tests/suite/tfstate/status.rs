@@ -1,7 +1,7 @@
 //! Every command, against every status that opening the state of a folder can find.
 
 use crate::support::commands::{APPLY, all_commands, shell};
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::sealing::{READERS, readers};
 use crate::support::things::fresh;
 use crate::support::world::text;
@@ -151,7 +151,7 @@ fn cell(estate: &Estate, column: usize, line: &str) -> String {
     let words = Vec::from_iter(["-C", &copy].into_iter().chain(line.split(' ')));
     let mut command = estate.command(&words);
     let identity = estate.world.dir.join("people/ada");
-    let output = command.env("PRAVO_CONFIG_DIR", identity).output().unwrap();
+    let output = command.env("PRAVO_CONFIG_DIR", identity).judged(estate);
 
     let contents = |folder: &str| {
         let files = "find pravo.state terraform.tfstate -type f -exec cksum {} + | sort";

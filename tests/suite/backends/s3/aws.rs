@@ -2,7 +2,8 @@
 
 use crate::support::bucket::{keep_at, served};
 use crate::support::commands::APPLY;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
+use crate::support::judge::Invariant;
 use crate::support::things::fresh;
 use crate::support::world::{KEYS, has, text};
 use pravo_test_bucket::{BUCKET, Fault};
@@ -75,7 +76,7 @@ fn plan(estate: &Estate, variables: &[(&str, &str)]) -> (bool, String) {
             value => command.env(name, value),
         };
     }
-    let output = command.output().unwrap();
+    let output = command.judged(estate);
     (output.status.success(), text(&output.stderr))
 }
 
@@ -157,6 +158,8 @@ fn a_ca_bundle_is_trusted_and_a_bad_one_is_named() {
     let tls = ServerConfig::builder().with_no_client_auth();
     let tls = tls.with_single_cert(vec![made.cert.der().clone()], key.into());
     let (estate, store) = (fresh("a: T"), Canned::refusing(Some(tls.unwrap())));
+    // The refusal quotes a token, but not one that these commands use.
+    estate.waive(Invariant::Hidden);
     keep_at(&estate, &store.url, "");
     let damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
     estate.world.write("bad.pem", damaged);
@@ -195,8 +198,7 @@ fn an_endpoint_of_the_environment_gets_no_checksum_headers() {
     let mut apply = estate.command(&["apply", "-auto-approve"]);
     let output = apply
         .env("AWS_ENDPOINT_URL_S3", server.endpoint())
-        .output()
-        .unwrap();
+        .judged(&estate);
     assert!(output.status.success(), "{}", text(&output.stderr));
 }
 

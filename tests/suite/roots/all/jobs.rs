@@ -3,7 +3,7 @@
 use super::{APPLY, LOCAL, empty, in_bucket, package, remote_outputs};
 use crate::support::bucket::requests;
 use crate::support::commands::ended;
-use crate::support::estate::Estate;
+use crate::support::estate::{Estate, Judged};
 use crate::support::world::{has, wait_until};
 use pravo_test_bucket::Server;
 use serde_json::json;
@@ -170,7 +170,7 @@ fn the_environment_numbers_every_apply_of_a_whole_root() {
     let estate = applied("extra: T");
     let run = |number: &str, line: &str| {
         let mut command = estate.command(&Vec::from_iter(line.split(' ')));
-        let output = command.env("PRAVO_SEQUENCE", number).output().unwrap();
+        let output = command.env("PRAVO_SEQUENCE", number).judged(&estate);
         output.status.code().unwrap()
     };
     assert_eq!(run("5", APPLY), 0);
