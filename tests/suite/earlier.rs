@@ -62,7 +62,7 @@ impl Earlier {
 
         let earlier = Self { world, server };
 
-        // That build kept its `-backend-config` in a file that is no longer read.
+        // The build `3e36180` kept `-backend-config` in a file that is no longer read.
         earlier.ok(match name {
             "3e36180-folder" => "init -backend-config=path=prod.tfstate",
             "2daa72a-modules" => "version",

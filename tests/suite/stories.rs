@@ -146,6 +146,7 @@ fn random_stories_keep_the_invariants() {
 fn each_script_passes_or_shows_the_open_bug_of_its_name() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
     let mut unproven = Vec::from_iter(EXCLUSIONS.iter().map(|it| it.name));
+    let mut wrong = Vec::new();
 
     for entry in std::fs::read_dir(scripts).unwrap() {
         let path = entry.unwrap().path();
@@ -154,13 +155,17 @@ fn each_script_passes_or_shows_the_open_bug_of_its_name() {
 
         let name = path.file_stem().unwrap().to_str().unwrap();
         let expected = unproven.extract_if(.., |it| *it == name).next();
-        let context = format!("{name}\n{}", outcome.transcript);
-        assert!(outcome.failure.is_none(), "{context}{:?}", outcome.failure);
-        assert_eq!(
-            outcome.open_bugs,
-            expected.into_iter().collect(),
-            "{context}"
-        );
+        if outcome.failure.is_some() || outcome.open_bugs != expected.into_iter().collect() {
+            println!("{name}\n{}", outcome.transcript);
+            wrong.push(format!(
+                "{name}: {:?} {:?}",
+                outcome.failure, outcome.open_bugs
+            ));
+        }
     }
+    assert_eq!(
+        wrong, [""; 0],
+        "these scripts fail, or meet other open bugs"
+    );
     assert_eq!(unproven, [""; 0], "these open bugs have no script");
 }

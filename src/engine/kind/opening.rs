@@ -22,8 +22,8 @@ use pravo_spec::{Declarations, Settings};
 use pravo_store::State;
 use std::sync::Arc;
 
-/// What there is in the places of a root's state. A root in CUE has no file of Terraform's, so it
-/// never finds the cases that concern one.
+/// The result of looking for the state of a root. A root in CUE has no file of Terraform's, so it
+/// never gets the variants that concern one.
 pub(crate) enum StateStatus {
     /// Neither tool has a state.
     Absent,

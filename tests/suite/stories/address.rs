@@ -2,7 +2,7 @@
 
 use super::root::{Resource, Root, Slot};
 use super::script::{Language, Selection, Shape};
-use crate::support::judge::Snapshot;
+use crate::support::judge::{Snapshot, is_among};
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -14,15 +14,11 @@ pub(super) fn of_selection(root: &Root, selection: Selection, now: &Snapshot) ->
         Selection::Block(number) => (root.at(number), false),
         Selection::FirstInstance(number) => (root.at(number), true),
     };
-    let is_recorded = |label: &&String| {
-        let mut addresses = now.records.iter().map(|it| &it.addr);
-        addresses.any(|it| it.split(['.', '[']).any(|part| part == *label))
-    };
-    let former = resource.former_labels.iter().filter(is_recorded);
-    let labels = [&resource.label].into_iter().chain(former);
-    labels
-        .map(|label| spell(root, resource, label, is_instance))
-        .collect()
+    let spelt = |label: &String| spell(root, resource, label, is_instance);
+    let is_recorded = |name: &String| now.records.iter().any(|it| is_among(&it.addr, &[name]));
+
+    let former = resource.former_labels.iter().map(spelt).filter(is_recorded);
+    [spelt(&resource.label)].into_iter().chain(former).collect()
 }
 
 /// Returns the address of the first instance of a block, or of a loop as a whole.

@@ -1,7 +1,7 @@
 //! Lists the reasons for which a command may fail, each with what a story must contain for it.
 
 use super::evidence::{Evidence, Role};
-use super::script::{Command, Route, Selection, Shape, Via};
+use super::script::{Command, Route, Selection, Via};
 
 /// A text of the error, and the test of whether the story gives grounds for it.
 type Reason = (&'static str, fn(&Evidence) -> bool);
@@ -47,9 +47,7 @@ const REASONS: &[Reason] = &[
     ("can't be read before its provider is configured", |it| {
         it.root.any(|it| it.has(Via::DataOfProvider))
     }),
-    ("Error: -replace ", |it| {
-        it.root.any(|it| it.shape == Shape::Loop)
-    }),
+    ("Error: -replace ", |it| it.root.has_rounds()),
     ("prevent_destroy", |it| it.history.has_had_protection),
     ("is stale", |it| {
         it.history.is_overtaken || it.role == Role::Retry

@@ -37,9 +37,9 @@ pub(super) const MIGRATION_BY_OPENTOFU: &str = "\"tofu init -migrate-state\"";
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Origin {
-    /// It adds to the backend in Terraform's file, and is void without that.
+    /// An `init` wrote the record. It is valid only together with the backend in Terraform's file.
     Init,
-    /// It only notes the place that was last used. No `init` has chosen a backend.
+    /// No `init` has chosen a backend, and the record only names the place that was last used.
     #[default]
     #[serde(other)]
     LastUse,

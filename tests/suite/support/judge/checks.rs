@@ -18,6 +18,7 @@ const CHECKS: &[(Invariant, Check)] = &[
     (Invariant::Contained, unneeded_change),
     (Invariant::OneVerdict, repeated_change),
     (Invariant::OneVerdict, wrong_listing),
+    (Invariant::Complete, work_put_off),
     (Invariant::Complete, work_left),
     (Invariant::Complete, unreported_work),
     (Invariant::Complete, unread_record),
@@ -176,6 +177,13 @@ fn wrong_listing(run: &Run) -> Option<String> {
     is_wrong.then(|| format!("the apply contradicts the listing: {row}"))
 }
 
+fn work_put_off(run: &Run) -> Option<String> {
+    let last_round = run.printed.rsplit("Round ").next()?;
+    let mut lines = last_round.lines();
+    let warning = lines.find(|it| it.contains("left for the next apply: "))?;
+    (run.line.is_apply() && run.has_succeeded()).then(|| format!("exit code 0, but: {warning}"))
+}
+
 fn work_left(run: &Run) -> Option<String> {
     let summary = run.printed.lines().find(|it| it.starts_with("Plan:"));
     let has_work = run.is_recheck && run.code == Some(2);
@@ -256,7 +264,7 @@ fn changed_outside(run: &Run, is_allowed: impl Fn(&str) -> bool) -> Option<&Call
 }
 
 /// Returns true if an address is one of some others, or lies inside of one.
-fn is_among(address: &str, others: &[&str]) -> bool {
+pub(crate) fn is_among(address: &str, others: &[&str]) -> bool {
     let others = others.iter().flat_map(|it| it.split(','));
     others.map(parts).any(|it| parts(address).starts_with(&it))
 }

@@ -24,7 +24,11 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "partial-apply-leaves-an-old-output",
         invariant: Invariant::Outputs,
         what: "still names",
-        fits: |run| run.line.is_partial() || run.options().is_partial(),
+        fits: |run| {
+            run.line.is_partial()
+                || run.options().is_partial()
+                || run.says("left as they are, because")
+        },
     },
     Exclusion {
         name: "apply-leaves-a-loop-and-succeeds",
@@ -132,10 +136,28 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.says("this branch needs"),
     },
     Exclusion {
-        name: "destroy-waits-for-a-change-that-it-never-makes",
+        name: "destroy-after-an-upgrade-lacks-a-provider",
         invariant: Invariant::NotRefused,
-        what: "cannot be configured before",
-        fits: |run| run.line.is_destroy(),
+        what: "after an upgrade",
+        fits: |run| run.line.is_destroy() && run.says("cannot be configured before"),
+    },
+    Exclusion {
+        name: "called-module-drops-a-planned-replacement",
+        invariant: Invariant::Announced,
+        what: "not replaced as planned",
+        fits: |run| !run.is_in_folder,
+    },
+    Exclusion {
+        name: "branch-takes-a-value-out-of-an-output",
+        invariant: Invariant::Outputs,
+        what: "has lost",
+        fits: |run| run.options().has("base") && run.says("left as they are, because"),
+    },
+    Exclusion {
+        name: "branch-leaves-an-output-unwritten",
+        invariant: Invariant::Complete,
+        what: "0 to add, 0 to change, 0 to destroy",
+        fits: |run| run.line.has("base"),
     },
 ];
 

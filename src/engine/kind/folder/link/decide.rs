@@ -35,7 +35,7 @@ impl Publishing {
 pub(super) struct PublishingFacts {
     /// The value of `publish_tfstate`.
     pub(super) setting: Option<bool>,
-    /// What the state remembers, unless it is new.
+    /// The setting that the state has recorded, or `None` for a new state.
     pub(super) remembered: Option<bool>,
     /// True if the state lies beside its file.
     pub(super) is_beside_file: bool,

@@ -92,7 +92,7 @@ impl Folder<'_> {
             _ => Ok(()),
         };
 
-        // What is about to be imported must be the newest version of the file.
+        // An import has to use the newest version of the file.
         let early = EarlyComparison::take(self, place, sync)
             .filter(|it| access != StateAccess::Write || matches!(it, TfstateStatus::Known));
         let (file, is_missing) = match early.map_or_else(|| compare(self, place, sync), Ok)? {
