@@ -27,7 +27,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// The number of stories without `PRAVO_SEEDS`.
-const SEEDS: u64 = 50;
+const SEEDS: u64 = 100;
 
 /// A story mostly waits for the programs that it starts.
 const THREADS: usize = 4;
@@ -71,6 +71,11 @@ fn shrink(seed: u64, mut outcome: Outcome) -> (Story, Outcome) {
     (story, outcome)
 }
 
+fn play_seed(seed: u64) -> Outcome {
+    let outcome = std::panic::catch_unwind(|| play(&drawn(seed).current()));
+    outcome.unwrap_or_else(|_| panic!("the story of seed {seed} can't be played"))
+}
+
 fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
     let seeds = Mutex::new(seeds);
     let next_seed = || seeds.lock().unwrap().next();
@@ -80,7 +85,7 @@ fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
         for _ in 0..THREADS {
             scope.spawn(|| {
                 while let Some(seed) = next_seed() {
-                    let outcome = play(&drawn(seed).current());
+                    let outcome = play_seed(seed);
                     outcomes.lock().unwrap().insert(seed, outcome);
                 }
             });

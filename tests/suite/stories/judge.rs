@@ -26,6 +26,7 @@ const CHECKS: &[(Invariant, Check)] = &[
     (Invariant::Complete, missed_drift),
     (Invariant::Outputs, output_of_deposed_object),
     (Invariant::Outputs, lost_output),
+    (Invariant::Published, missing_tfstate),
     (Invariant::NotRefused, refusals::needless),
 ];
 
@@ -148,7 +149,10 @@ fn change_outside_selection(seen: &Evidence) -> Option<String> {
         _ => needed.contains(&slot.number) || may_be_user(&slot),
     };
     let call = seen.calls.iter().find(|it| !is_allowed(it.object.slot()))?;
-    Some(format!("not selected: {call}"))
+    Some(match is_in_other_instance(&call.object.slot()) {
+        true => format!("not selected, and in another instance of the module: {call}"),
+        false => format!("not selected: {call}"),
+    })
 }
 
 /// A command that destroys, or that names something, may ask for just that.
@@ -292,4 +296,10 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         (has_to_stay && was_named && !is_named)
             .then(|| format!("{output} has lost {}", object.name))
     })
+}
+
+fn missing_tfstate(seen: &Evidence) -> Option<String> {
+    let is_due = seen.root.language == Language::Folder && seen.has_succeeded();
+    let is_missing = is_due && !seen.calls.is_empty() && seen.after.published.is_none();
+    is_missing.then(|| "there is no file of Terraform's".to_owned())
 }

@@ -1,17 +1,16 @@
 //! Plays a story with the real program, and asks the judge after each command.
 
+mod edits;
+
 use super::evidence::{Evidence, History, Role};
 use super::judge::judge;
 use super::root::Root;
-use super::script::{
-    Command, Edit, Language, Lifecycle, Route, Selection, Shape, Step, Story, Trouble,
-};
+use super::script::{Command, Language, Lifecycle, Route, Selection, Step, Story, Trouble};
 use super::workplace::{Fault, Workplace};
 use super::{address, features};
 use crate::support::judge::{
     Invariant, Object, Run, Snapshot, Verb, Violation, open_bug, shown_changes,
 };
-use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -79,7 +78,7 @@ impl Player {
             Language::Folder => ("pravo.hcl", "rounds = true\n"),
             _ => ("rounds.cue", "package main\n$settings: rounds: true\n"),
         };
-        if !story.lacks_rounds {
+        if !self.root.lacks_rounds {
             fs::write(self.place.path(path), setting).unwrap();
         }
         self.place.write(&self.root);
@@ -172,97 +171,6 @@ impl Player {
         self.history.has_open_branch = true;
     }
 
-    fn edit(&mut self, edit: &Edit) -> Result<(), Stop> {
-        let before = self.root.clone();
-        self.root.edit(edit);
-
-        match *edit {
-            Edit::Rename(it) | Edit::Remove(it) => {
-                self.history.relabelled.insert(before.at(it).number);
-            }
-            // A root in CUE has no such command.
-            Edit::Taint(it) if self.root.language == Language::Folder => {
-                if let Some((address, _)) = self.first_record(it) {
-                    self.prepare(&format!("taint {address}"))?;
-                }
-            }
-            Edit::Import(it) => self.import(it)?,
-            Edit::UpgradeProvider => {
-                self.place.release_provider();
-                self.history.has_had_upgrade = true;
-                self.prepare("init -upgrade")?;
-            }
-            Edit::UpdateByHand(it) | Edit::DeleteByHand(it) => {
-                self.change_by_hand(it, matches!(edit, Edit::DeleteByHand(_)));
-            }
-            Edit::StartFromTfstate => self.start_from_tfstate()?,
-            _ => {}
-        }
-        Ok(())
-    }
-
-    /// Returns the first address that is recorded for a block, with its object.
-    fn first_record(&self, number: usize) -> Option<(String, Object)> {
-        let number = self.root.at(number).number;
-        let records = self.snapshot().records.into_iter();
-        let of_block = records.filter(|it| it.attributes.slot().number == number);
-        let plain = of_block.filter(|it| !it.is_gone && it.deposed.is_empty());
-        plain
-            .map(|it| (it.addr, it.attributes))
-            .min_by_key(|it| it.0.clone())
-    }
-
-    /// Only a root module can have an `import` block.
-    fn import(&mut self, number: usize) -> Result<(), Stop> {
-        let resource = self.root.at(number);
-        let can_import = resource.shape == Shape::Single
-            && !self.root.is_in_module(resource.number)
-            && self.root.language != Language::CalledModule;
-        let Some((address, object)) = self.first_record(number).filter(|_| can_import) else {
-            return Ok(());
-        };
-
-        self.root.import(number, &object.id);
-        self.history.unmerged.remove(&object.id);
-        self.history.parted.insert(object.id);
-        self.history.is_main_applied = false;
-        self.prepare(&format!("state rm -auto-approve {address}"))
-    }
-
-    fn change_by_hand(&mut self, number: usize, is_delete: bool) {
-        let Some((_, object)) = self.first_record(number) else {
-            return;
-        };
-        let path = self.place.path(&format!("cloud/objects/{}", object.id));
-        let Ok(stored) = fs::read(&path) else {
-            return;
-        };
-        self.place.log(&format!("(by hand: {})", object.name));
-        self.history.has_drift = true;
-        self.history.unmerged.remove(&object.id);
-
-        if is_delete {
-            fs::remove_file(path).unwrap();
-            self.history.parted.insert(object.id);
-        } else {
-            let mut stored: Value = serde_json::from_slice(&stored).unwrap();
-            stored["note"] = "by hand".into();
-            fs::write(path, stored.to_string()).unwrap();
-        }
-    }
-
-    /// Terraform's file knows nothing of branches, and lacks what a killed apply has done.
-    fn start_from_tfstate(&mut self) -> Result<(), Stop> {
-        let history = &self.history;
-        if history.has_had_kill || history.has_open_branch || self.snapshot().published.is_none() {
-            return Ok(());
-        }
-        self.place.log("$ rm -r pravo.state");
-        fs::remove_dir_all(self.place.path("pravo.state")).unwrap();
-        self.history.is_main_applied = false;
-        self.prepare("state import-tfstate")
-    }
-
     fn flags(&self, command: Command) -> String {
         let each = |flag: &str, selection: Selection| {
             let addresses =
@@ -315,11 +223,8 @@ impl Player {
         let changes = changes.filter(|it| it.action.contains(" be "));
         let first = changes.filter_map(|it| Some((address::slot_of(it.address)?, it.address)));
         if let Some((_, address)) = first.min().filter(|_| step.route == Route::InParts) {
-            self.run(
-                step,
-                Role::Part,
-                &format!("apply next.plan -only {address}"),
-            )?;
+            let line = format!("apply next.plan -only {address}");
+            self.run(step, Role::Part, &line)?;
         }
         self.apply(step, "apply next.plan")
     }
@@ -403,10 +308,10 @@ impl Outcome {
     /// Notes the violations of a command. A story goes on after a known bug in a command that only
     /// looks, and after one in the outputs, which no later step reads.
     fn add(&mut self, run: &Run, violations: Vec<Violation>) -> Result<(), Stop> {
+        let is_of_apply = run.line.is_apply() || run.is_recheck;
         let mut result = Ok(());
         for violation in violations {
-            if violation.invariant != Invariant::Outputs && (run.line.is_apply() || run.is_recheck)
-            {
+            if is_of_apply && violation.invariant != Invariant::Outputs {
                 result = Err(Stop);
             }
             let Some(name) = open_bug(run, &violation) else {

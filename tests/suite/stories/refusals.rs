@@ -11,6 +11,9 @@ const REASONS: &[Reason] = &[
     ("the cloud has no such object", |it| {
         !it.history.parted.is_empty()
     }),
+    ("with it the object is not found", |it| {
+        !it.history.parted.is_empty()
+    }),
     ("is not closed under dependencies", is_partial),
     ("deletes an object that is still in use", is_partial),
     ("it does not exist yet", |it| {
@@ -25,14 +28,16 @@ const REASONS: &[Reason] = &[
         let names_instance = it.command.selection() == Some(Selection::ModuleInstance);
         names_instance && !has_instance || matches!(it.role, Role::Recheck | Role::Retry)
     }),
+    ("there is no such resource", |it| {
+        it.says("takes its record back")
+    }),
     ("this branch needs", is_beside_other_work),
     ("is not closed under dependencies", is_beside_other_work),
     ("cannot be configured before other changes", |it| {
         let label = &it.root.at(0).label;
         let mut records = it.before.records.iter();
         let has_source = records.any(|it| it.addr.ends_with(label) && !it.is_gone);
-        let is_excluded = matches!(it.command, Command::Exclude(_));
-        it.command == Command::Drift || is_excluded || it.command.is_destroy() && !has_source
+        !it.command.is_destroy() || !has_source
     }),
     ("one command has to apply this plan and the next", |it| {
         let is_direct = it.route == Route::Direct && !it.root.lacks_rounds;
@@ -60,19 +65,33 @@ pub(super) fn needless(seen: &Evidence) -> Option<String> {
     if seen.code.is_none() || seen.has_succeeded() || is_verdict {
         return None;
     }
-    if REASONS
-        .iter()
-        .any(|(text, holds)| seen.says(text) && holds(seen))
-    {
-        return None;
-    }
-    let mut lines = seen.printed.lines();
-    let error = lines.find(|it| it.starts_with("Error")).unwrap_or_default();
+    let has_grounds = |error: &String| {
+        let mut reasons = REASONS.iter();
+        reasons.any(|(text, holds)| error.contains(text) && holds(seen))
+    };
+    let errors = errors_in(&seen.printed);
+    let error = match errors.iter().find(|it| !has_grounds(it)) {
+        Some(error) => error.lines().next()?,
+        None if errors.is_empty() => "there is no error",
+        None => return None,
+    };
+
     let when = match seen.history.has_had_upgrade {
         true => " after an upgrade",
         false => "",
     };
     Some(format!("exit code {}{when}: {error}", seen.code?))
+}
+
+/// Returns each error with the indented lines below it.
+fn errors_in(printed: &str) -> Vec<String> {
+    let errors = printed.match_indices("Error: ").map(|(start, _)| {
+        let mut lines = printed[start..].split_inclusive('\n');
+        let first = lines.next();
+        let below = lines.take_while(|it| it.starts_with(' '));
+        first.into_iter().chain(below).collect()
+    });
+    errors.collect()
 }
 
 fn is_partial(seen: &Evidence) -> bool {

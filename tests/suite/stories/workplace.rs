@@ -9,7 +9,7 @@ use crate::support::world::World;
 use serde_json::json;
 use std::fs::{self, File};
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
 /// A command that takes longer than this hangs.
@@ -138,8 +138,8 @@ impl Workplace {
     }
 }
 
-/// Runs a command, and kills it once the cloud hangs. Returns its exit code and what it printed.
-fn execute(world: &World, command: &mut Command) -> (Option<i32>, String) {
+/// Runs a command, and kills it once the cloud hangs. Returns its status and what it printed.
+fn execute(world: &World, command: &mut Command) -> (ExitStatus, String) {
     let printed = File::create(world.dir.join("printed")).unwrap();
     command.stdout(printed.try_clone().unwrap()).stderr(printed);
     let mut child = command.spawn().unwrap();
@@ -163,7 +163,7 @@ fn execute(world: &World, command: &mut Command) -> (Option<i32>, String) {
         world.wait_for_silence();
     }
     fs::remove_file(hanging).ok();
-    (status.code(), world.read("printed"))
+    (status, world.read("printed"))
 }
 
 /// What the cloud does wrong for the objects of one block.

@@ -169,7 +169,7 @@ impl Estate {
         let mut run = self.witness.borrow_mut().watch(command, |command| {
             let output = kept.insert(command.output().unwrap());
             let printed = text(&output.stdout) + &text(&output.stderr);
-            (output.status.code(), printed)
+            (output.status, printed)
         });
 
         self.unwatched.update(|it| it.saturating_sub(1));

@@ -20,8 +20,9 @@ pub(crate) use snapshot::{Object, Snapshot};
 use snapshot::read_file;
 use std::collections::HashMap;
 use std::fs;
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Invariant {
@@ -47,7 +48,7 @@ pub(crate) enum Invariant {
     OnePassword,
     /// No sensitive value is printed. In the tests, each of them begins with `hush-`.
     Hidden,
-    /// A command is refused only for a reason that the story contains, and never by a panic.
+    /// A command is refused only for a reason that the story contains, and never crashes.
     NotRefused,
 }
 
@@ -63,6 +64,7 @@ pub(crate) struct Ended {
     pub(crate) line: Line,
     /// The exit code, or `None` after a kill.
     pub(crate) code: Option<i32>,
+    signal: Option<i32>,
     pub(crate) printed: String,
 }
 
@@ -76,11 +78,11 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Runs a command by means of `execute`, which returns its exit code and all that it printed.
+    /// Runs a command by means of `execute`, which returns its status and all that it printed.
     pub(crate) fn watch(
         &mut self,
         command: &mut Command,
-        execute: impl FnOnce(&mut Command) -> (Option<i32>, String),
+        execute: impl FnOnce(&mut Command) -> (ExitStatus, String),
     ) -> Run {
         let line = Line::of(command);
         let root = line.root_below(command.get_current_dir().unwrap());
@@ -89,7 +91,7 @@ impl Witness {
 
         let given_plan = self.plan_given_to(&line, &root);
         let before = Snapshot::take(&root);
-        let (code, printed) = execute(command);
+        let (status, printed) = execute(command);
         let after = Snapshot::take(&root);
 
         let journal = fs::read_to_string(journal.path()).unwrap();
@@ -98,7 +100,8 @@ impl Witness {
 
         let ended = Ended {
             line,
-            code,
+            code: status.code(),
+            signal: status.signal(),
             printed,
         };
         let run = Run {

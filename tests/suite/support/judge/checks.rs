@@ -3,13 +3,14 @@
 use super::line::{EXCEPT, ONLY};
 use super::run::{Call, Run, Verb};
 use super::{Invariant, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use signal_hook::consts::{SIGABRT, SIGBUS, SIGILL, SIGSEGV};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// Returns a description if an invariant does not hold.
 type Check = fn(&Run) -> Option<String>;
 
 const CHECKS: &[(Invariant, Check)] = &[
-    (Invariant::NotRefused, panic),
+    (Invariant::NotRefused, crash),
     (Invariant::Hidden, printed_secret),
     (Invariant::Announced, unannounced_change),
     (Invariant::Recorded, unrecorded_change),
@@ -35,14 +36,17 @@ pub(crate) fn violations(run: &Run) -> Vec<Violation> {
     found.collect()
 }
 
-fn panic(run: &Run) -> Option<String> {
-    (run.code == Some(101)).then(|| "the command panics".to_owned())
+fn crash(run: &Run) -> Option<String> {
+    let is_fatal = |signal| [SIGABRT, SIGBUS, SIGILL, SIGSEGV].contains(&signal);
+    let has_crashed = run.code == Some(101) || run.signal.is_some_and(is_fatal);
+    has_crashed.then(|| "the command crashes".to_owned())
 }
 
 /// Some other commands, and a plan as JSON, print sensitive values when they are asked to.
 fn printed_secret(run: &Run) -> Option<String> {
     let line = &run.line;
-    let must_hide = line.is_apply() || line.is("drift") || line.is("plan") && line.shows_plan();
+    let is_json = line.has("json") || line.has("format");
+    let must_hide = line.is_apply() || line.is("drift") || line.is("plan") && !is_json;
     let leak = run.printed.lines().find(|it| it.contains("hush-"))?;
     must_hide.then(|| format!("a secret is printed: {leak}"))
 }
@@ -64,7 +68,7 @@ fn unannounced_change(run: &Run) -> Option<String> {
         addresses.clear();
     }
 
-    for verb in [Verb::Create, Verb::Update, Verb::Delete] {
+    for verb in Verb::CHANGES {
         let announced = Vec::from_iter(shown.iter().filter(|it| it.announces(verb)));
         if run.tried(verb).count() > announced.len() {
             return Some(format!(
@@ -72,9 +76,10 @@ fn unannounced_change(run: &Run) -> Option<String> {
             ));
         }
 
-        let named = announced
-            .iter()
-            .flat_map(|it| [Some(it.address), it.former_address]);
+        // A move may have an entry of its own.
+        let announced = BTreeSet::from_iter(announced.iter().map(|it| it.address));
+        let entries = shown.iter().filter(|it| announced.contains(it.address));
+        let named = entries.flat_map(|it| [Some(it.address), it.former_address]);
         let named = BTreeSet::from_iter(named.flatten().map(parts));
         for object in run.tried(verb) {
             let recorded = addresses.get(&*object.id);
@@ -119,11 +124,13 @@ fn delete_before_recorded_user(run: &Run) -> Option<String> {
     if run.says("Round 2") {
         return None;
     }
-    let uses = |user: &str, used: &str| {
-        let ends = run.before.current(user).zip(run.before.current(used));
-        ends.is_some_and(|(user, used)| run.before.edges[&user.addr].contains(&used.addr))
-    };
-    let (used, user) = run.early_delete(|user, used| uses(&user.id, &used.id))?;
+    let records = run.before.records.iter();
+    let addresses = HashMap::<_, _>::from_iter(records.map(|it| (&it.attributes.id, &it.addr)));
+
+    let (used, user) = run.early_delete(|user, used| {
+        let ends = addresses.get(&user.id).zip(addresses.get(&used.id));
+        ends.is_some_and(|(user, used)| run.before.edges[*user].contains(used))
+    })?;
     Some(format!(
         "{} goes before {}, whose record uses it",
         used.name, user.name

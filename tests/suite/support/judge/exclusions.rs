@@ -3,6 +3,7 @@
 //! Each has a script of its name in `stories/scripts`, which fails once the bug is fixed. Then
 //! delete the entry here, and keep the script.
 
+use super::line::{EXCEPT, ONLY};
 use super::{Invariant, Run, Violation};
 
 pub(crate) struct Exclusion {
@@ -25,9 +26,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Outputs,
         what: "still names",
         fits: |run| {
-            run.line.is_partial()
-                || run.options().is_partial()
-                || run.says("left as they are, because")
+            run.line.is_partial() || run.options().is_partial() || run.says("left as they are")
         },
     },
     Exclusion {
@@ -43,7 +42,12 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "drift-skips-a-waiting-provider",
         invariant: Invariant::Complete,
         what: "is unread",
-        fits: |run| run.says("No drift"),
+        fits: |run| {
+            let mut records = run.before.records.iter();
+            records.all(|it| {
+                run.read.contains(&it.attributes.id) || it.provider_key.ends_with("inner")
+            })
+        },
     },
     Exclusion {
         name: "replacement-lacks-the-new-configuration-of-its-provider",
@@ -91,7 +95,10 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "move-in-cue-counts-as-no-change",
         invariant: Invariant::Complete,
         what: "shows work",
-        fits: |run| !run.is_in_folder,
+        fits: |run| {
+            let mut shown = run.shown().into_iter();
+            !run.is_in_folder && !shown.any(|it| it.changes_object())
+        },
     },
     Exclusion {
         name: "target-with-a-move-changes-its-users",
@@ -111,7 +118,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "listing-calls-a-stale-plan-pending",
         invariant: Invariant::OneVerdict,
         what: " pending ",
-        fits: |_| true,
+        fits: |run| run.says("-allow-skipped"),
     },
     Exclusion {
         name: "merged-branch-counts-as-open",
@@ -154,10 +161,38 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.options().has("base") && run.says("left as they are, because"),
     },
     Exclusion {
-        name: "branch-leaves-an-output-unwritten",
+        name: "branch-needs-a-second-apply",
         invariant: Invariant::Complete,
-        what: "0 to add, 0 to change, 0 to destroy",
-        fits: |run| run.line.has("base"),
+        what: "has work left",
+        fits: |run| run.line.has("base") && run.says("left as they are, because"),
+    },
+    Exclusion {
+        name: "last-part-forgets-unchecked-resources",
+        invariant: Invariant::Complete,
+        what: "",
+        fits: |run| {
+            let apply = run.previous.as_ref().filter(|_| run.is_recheck);
+            let printed = &apply.unwrap_or(run).printed;
+            printed.contains("not checked, because") && printed.contains(" remaining change")
+        },
+    },
+    Exclusion {
+        name: "new-depends-on-orders-no-delete",
+        invariant: Invariant::InOrder,
+        what: "in depends_on",
+        fits: |_| true,
+    },
+    Exclusion {
+        name: "edge-from-tfstate-crosses-module-instances",
+        invariant: Invariant::Contained,
+        what: "in another instance of the module: Delete",
+        fits: |run| run.is_in_folder && run.options().is_destroy(),
+    },
+    Exclusion {
+        name: "target-refuses-an-old-address-beside-a-loop",
+        invariant: Invariant::NotRefused,
+        what: "there is no such resource or data source",
+        fits: |run| run.is_in_folder && run.line.values(&[ONLY, EXCEPT].concat()).len() > 1,
     },
 ];
 

@@ -50,6 +50,10 @@ pub(crate) struct ShownChange<'a> {
     pub(crate) action: &'a str,
 }
 
+impl Verb {
+    pub(super) const CHANGES: [Self; 3] = [Self::Create, Self::Update, Self::Delete];
+}
+
 impl Call {
     pub(super) fn parse(line: &str) -> Self {
         let entry: Value = serde_json::from_str(line).unwrap();
@@ -143,7 +147,7 @@ impl<'a> ShownChange<'a> {
         let end = ends.iter().filter_map(|it| heading.find(it)).min()?;
         let (address, action) = heading.split_at(end);
 
-        let former = action.split_once("(moved from ").map(|it| it.1);
+        let former = action.split_once("moved from ").map(|it| it.1);
         Some(Self {
             address,
             former_address: former.and_then(|it| it.split([' ', ')']).next()),
@@ -151,7 +155,11 @@ impl<'a> ShownChange<'a> {
         })
     }
 
-    pub(crate) fn announces(&self, verb: Verb) -> bool {
+    pub(super) fn changes_object(&self) -> bool {
+        Verb::CHANGES.into_iter().any(|it| self.announces(it))
+    }
+
+    pub(super) fn announces(&self, verb: Verb) -> bool {
         let words: &[&str] = match verb {
             Verb::Read => &[],
             Verb::Create => &["created", "replaced"],
