@@ -1,5 +1,6 @@
 //! States and plans that an earlier version wrote, from `tests/earlier`, open whole and work.
 
+use crate::support::judge::{Witness, assert_invariants};
 use crate::support::sealing::REKEY;
 use crate::support::world::{PRAVO, World, has, provider, text};
 use pravo_archive::Archive;
@@ -71,8 +72,11 @@ impl Earlier {
         earlier
     }
 
+    #[track_caller]
     fn run(&self, line: &str) -> Output {
-        self.command(line).output().unwrap()
+        let (output, run) = Witness::default().output(&mut self.command(line));
+        assert_invariants(&run, &[]);
+        output
     }
 
     fn command(&self, line: &str) -> Command {

@@ -1,7 +1,7 @@
 //! Draws stories that cross features, plays them with the real program, and judges each command.
 //!
 //! `PRAVO_SEEDS=FIRST-LAST` chooses the stories. `script.rs` says what a story is, and `judge.rs`
-//! what has to hold.
+//! says what has to hold.
 
 mod address;
 mod cue;

@@ -1,7 +1,6 @@
 //! Plans and applies of a part of an estate: `-only` and `-except`.
 
 use crate::support::estate::Estate;
-use crate::support::judge::Invariant;
 use crate::support::things::{applied, edit, fresh};
 use crate::support::world::has;
 use serde_json::json;
@@ -74,8 +73,6 @@ fn a_field_selects_what_it_holds_and_what_decides_that() {
         group: {if a.id != \"\" {x: $test.#Resource.test_thing & {name: \"x\"}}}";
     for name in ["group", "group.x"] {
         let estate = fresh(text);
-        // No record tells yet that the field needs `a`.
-        estate.waive(Invariant::Contained);
         assert_eq!(deeds(&estate, &format!("-only {name}")), "create a");
         assert_eq!(deeds(&estate, &format!("-only {name}")), "create x");
     }

@@ -183,9 +183,10 @@ fn early_delete(seen: &Evidence) -> Option<String> {
     let (used, user) = seen.early_delete(|user, used| {
         !decides_round(used) && (user.holds(used) || is_user_in_text(user, used))
     })?;
-    let how = match user.holds(used) {
+    let is_recorded = seen.before.recorded_ids().contains(&&user.id);
+    let how = match is_recorded && user.holds(used) {
         true => "holds its id",
-        false => "has it in depends_on",
+        false => "uses it in the text",
     };
     Some(format!(
         "{} goes before {}, which {how}",

@@ -241,12 +241,12 @@ impl Player {
             return Ok(code);
         }
 
-        // The work of an open branch counts as a change of `main`. And the next plan may read an
-        // object that this one had no reason to read.
+        // The work of an open branch counts as a change of `main`. And the next plan may see a
+        // change by hand or by a colleague, which this one had no reason to look at.
         let has_work_left = match step.command {
             Command::ReplaceFlag(_) => true,
             Command::SkipUnmerged if self.history.has_open_branch => true,
-            _ => self.history.has_drift,
+            _ => self.history.has_drift || self.history.is_overtaken,
         };
         if !has_work_left {
             let flags = self.flags(step.command);

@@ -11,9 +11,7 @@ const REASONS: &[Reason] = &[
     ("the cloud has no such object", |it| {
         !it.history.parted.is_empty()
     }),
-    ("with it the object is not found", |it| {
-        !it.history.parted.is_empty()
-    }),
+    ("object is not found", |it| !it.history.parted.is_empty()),
     ("is not closed under dependencies", is_partial),
     ("deletes an object that is still in use", is_partial),
     ("it does not exist yet", |it| {
@@ -22,15 +20,7 @@ const REASONS: &[Reason] = &[
     ("may be the same object as", |it| {
         it.command != Command::Drift && !it.history.relabelled.is_empty()
     }),
-    ("there is no such resource", |it| {
-        let mut records = it.before.records.iter();
-        let has_instance = records.any(|it| it.attributes.slot().module_key() == Some("mb"));
-        let names_instance = it.command.selection() == Some(Selection::ModuleInstance);
-        names_instance && !has_instance || matches!(it.role, Role::Recheck | Role::Retry)
-    }),
-    ("there is no such resource", |it| {
-        it.says("takes its record back")
-    }),
+    ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
     ("is not closed under dependencies", is_beside_other_work),
     ("cannot be configured before other changes", |it| {
@@ -92,6 +82,22 @@ fn errors_in(printed: &str) -> Vec<String> {
         first.into_iter().chain(below).collect()
     });
     errors.collect()
+}
+
+/// Returns true if a selection may name an address that has no record, or no longer has one.
+fn names_nothing(seen: &Evidence) -> bool {
+    let Some(selection) = seen.command.selection() else {
+        return false;
+    };
+    let named = seen.root.selected(selection);
+    let slots = Vec::from_iter(seen.before.records.iter().map(|it| it.attributes.slot()));
+
+    let lacks_instance = selection == Selection::ModuleInstance
+        && !slots.iter().any(|it| it.module_key() == Some("mb"));
+    let is_destroyed =
+        seen.command.is_destroy() && !slots.iter().any(|it| named.contains(&it.number));
+    let is_repeated = matches!(seen.role, Role::Recheck | Role::Retry);
+    lacks_instance || is_destroyed || is_repeated || seen.says("takes its record back")
 }
 
 fn is_partial(seen: &Evidence) -> bool {

@@ -1,6 +1,6 @@
 //! An estate whose plugin is the provider of the tests.
 
-use super::judge::{Invariant, Run, Witness, open_bug, violations};
+use super::judge::{Invariant, Run, Witness, assert_invariants};
 use super::world::{PRAVO, World, platform, provider, text};
 use serde_json::{Value, json};
 use std::cell::{Cell, RefCell};
@@ -133,10 +133,6 @@ impl Estate {
         self.waived.borrow_mut().push(invariant);
     }
 
-    fn has_waived(&self, invariant: Invariant) -> bool {
-        self.waived.borrow().contains(&invariant)
-    }
-
     #[track_caller]
     pub(crate) fn run(&self, words: &[&str]) -> Output {
         self.command(words).judged(self)
@@ -145,11 +141,12 @@ impl Estate {
     #[track_caller]
     fn run_and_judge(&self, command: &mut Command) -> Output {
         let (output, run) = self.watch(command);
-        self.judge(&run);
+        let waived = self.waived.borrow();
+        assert_invariants(&run, &waived);
 
         let has_changed = run.has_succeeded() && run.has_used_state() && !run.calls.is_empty();
         // Under rules, the provider may never be satisfied, or may hold a call back.
-        let may_recheck = self.rules == json!([]) && !self.has_waived(Invariant::Complete);
+        let may_recheck = self.rules == json!([]) && !waived.contains(&Invariant::Complete);
         if let Some(words) = run.line.recheck().filter(|_| has_changed && may_recheck) {
             let mut plan = self.command(&[]);
             let variables = command.get_envs();
@@ -159,36 +156,18 @@ impl Estate {
 
             let (_, mut recheck) = self.watch(&mut plan);
             recheck.is_recheck = true;
-            self.judge(&recheck);
+            assert_invariants(&recheck, &waived);
         }
         output
     }
 
     fn watch(&self, command: &mut Command) -> (Output, Run) {
-        let mut kept = None;
-        let mut run = self.witness.borrow_mut().watch(command, |command| {
-            let output = kept.insert(command.output().unwrap());
-            let printed = text(&output.stdout) + &text(&output.stderr);
-            (output.status, printed)
-        });
-
+        let (output, mut run) = self.witness.borrow_mut().output(command);
         self.unwatched.update(|it| it.saturating_sub(1));
         if self.unwatched.get() > 0 {
             run.forget_surroundings();
         }
-        (kept.unwrap(), run)
-    }
-
-    #[track_caller]
-    fn judge(&self, run: &Run) {
-        let mut found = violations(run);
-        found.retain(|it| !self.has_waived(it.invariant) && open_bug(run, it).is_none());
-        assert!(
-            found.is_empty(),
-            "{found:?}\n{:?}\n{}",
-            run.line,
-            run.printed
-        );
+        (output, run)
     }
 
     /// Runs a command that must succeed, and gives what it prints.

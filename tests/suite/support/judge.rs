@@ -17,12 +17,13 @@ pub(crate) use line::Line;
 pub(crate) use run::{Call, Run, Verb, shown_changes};
 pub(crate) use snapshot::{Object, Snapshot};
 
+use super::world::text;
 use snapshot::read_file;
 use std::collections::HashMap;
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Output};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Invariant {
@@ -77,7 +78,30 @@ pub(crate) struct Witness {
     stored_plans: Vec<Ended>,
 }
 
+/// Fails if a command has broken an invariant that is not waived, and no open bug explains that.
+#[track_caller]
+pub(crate) fn assert_invariants(run: &Run, waived: &[Invariant]) {
+    let mut found = violations(run);
+    found.retain(|it| !waived.contains(&it.invariant) && open_bug(run, it).is_none());
+    assert!(
+        found.is_empty(),
+        "{found:?}\n{:?}\n{}",
+        run.line,
+        run.printed
+    );
+}
+
 impl Witness {
+    /// Runs a command to its end.
+    pub(crate) fn output(&mut self, command: &mut Command) -> (Output, Run) {
+        let mut kept = None;
+        let run = self.watch(command, |command| {
+            let output = kept.insert(command.output().unwrap());
+            (output.status, text(&output.stdout) + &text(&output.stderr))
+        });
+        (kept.unwrap(), run)
+    }
+
     /// Runs a command by means of `execute`, which returns its status and all that it printed.
     pub(crate) fn watch(
         &mut self,

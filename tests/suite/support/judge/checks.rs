@@ -149,6 +149,10 @@ fn unneeded_change(run: &Run) -> Option<String> {
     if named.is_empty() || !run.has_succeeded() || run.tried(Verb::Delete).next().is_some() {
         return None;
     }
+    // No record tells of the edge to a resource that decides a loop.
+    if run.says("which resources exist is known only after") {
+        return None;
+    }
 
     let edges = &run.after.edges;
     let mut pending = Vec::from_iter(edges.keys().filter(|it| is_among(it, &named)));

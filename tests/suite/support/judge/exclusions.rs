@@ -177,9 +177,9 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         },
     },
     Exclusion {
-        name: "new-depends-on-orders-no-delete",
+        name: "edge-in-the-text-orders-no-delete",
         invariant: Invariant::InOrder,
-        what: "in depends_on",
+        what: "uses it in the text",
         fits: |_| true,
     },
     Exclusion {
