@@ -6,7 +6,7 @@ mod teams;
 
 use super::{actions, crash, waves::tamper};
 use crate::testing::World;
-use crate::testing::cloud::{DOCUMENT, Mishap, REGION};
+use crate::testing::cloud::{DOCUMENT, REGION};
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use crate::{Applied, ErrorKind, RunError};
 use pravo_model::{Address, Revision};

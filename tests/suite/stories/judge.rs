@@ -149,9 +149,10 @@ fn change_outside_selection(seen: &Evidence) -> Option<String> {
         _ => needed.contains(&slot.number) || may_be_user(&slot),
     };
     let call = seen.calls.iter().find(|it| !is_allowed(it.object.slot()))?;
-    Some(match is_in_other_instance(&call.object.slot()) {
-        true => format!("not selected, and in another instance of the module: {call}"),
-        false => format!("not selected: {call}"),
+    Some(if is_in_other_instance(&call.object.slot()) {
+        format!("not selected, and in another instance of the module: {call}")
+    } else {
+        format!("not selected: {call}")
     })
 }
 
@@ -184,9 +185,10 @@ fn early_delete(seen: &Evidence) -> Option<String> {
         !decides_round(used) && (user.holds(used) || is_user_in_text(user, used))
     })?;
     let is_recorded = seen.before.recorded_ids().contains(&&user.id);
-    let how = match is_recorded && user.holds(used) {
-        true => "holds its id",
-        false => "uses it in the text",
+    let how = if is_recorded && user.holds(used) {
+        "holds its id"
+    } else {
+        "uses it in the text"
     };
     Some(format!(
         "{} goes before {}, which {how}",

@@ -66,9 +66,10 @@ pub(super) fn needless(seen: &Evidence) -> Option<String> {
         None => return None,
     };
 
-    let when = match seen.history.has_had_upgrade {
-        true => " after an upgrade",
-        false => "",
+    let when = if seen.history.has_had_upgrade {
+        " after an upgrade"
+    } else {
+        ""
     };
     Some(format!("exit code {}{when}: {error}", seen.code?))
 }

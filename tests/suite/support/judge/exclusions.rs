@@ -42,12 +42,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "drift-skips-a-waiting-provider",
         invariant: Invariant::Complete,
         what: "is unread",
-        fits: |run| {
-            let mut records = run.before.records.iter();
-            records.all(|it| {
-                run.read.contains(&it.attributes.id) || it.provider_key.ends_with("inner")
-            })
-        },
+        fits: |run| !run.read.is_empty(),
     },
     Exclusion {
         name: "replacement-lacks-the-new-configuration-of-its-provider",

@@ -18,7 +18,6 @@ pub(crate) struct Object {
 /// The record of a `test_thing`.
 pub(crate) struct Record {
     pub(crate) addr: String,
-    pub(super) provider_key: String,
     pub(crate) attributes: Object,
     pub(crate) deposed: Vec<Object>,
     pub(crate) is_tainted: bool,
@@ -58,7 +57,6 @@ impl Record {
         let deposed = items(&record["deposed"]).map(|it| Object::of(&it["attributes"]));
         Self {
             addr: text(&record["addr"]),
-            provider_key: text(&record["provider_key"]),
             attributes: Object::of(&record["attributes"]),
             deposed: deposed.collect(),
             is_tainted: record["tainted"] == true,
