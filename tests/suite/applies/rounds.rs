@@ -1,7 +1,7 @@
 //! Applies that need several rounds, and what a command says of the work that it leaves.
 
 use crate::plans::folder::{applied_folder, empty_folder, write};
-use crate::support::commands::APPLY;
+use crate::support::commands::{APPLY, started_until};
 use crate::support::estate::{Estate, Judged};
 use crate::support::world::{has, terminal, text};
 use serde_json::{Value, json};
@@ -267,19 +267,11 @@ fn a_job_that_replaces_a_cluster_plans_its_contents_again() {
 #[test]
 fn a_round_asks_again_for_a_kind_that_is_served_late() {
     let estate = with_text(empty_folder(), OPERATOR, "served");
-    let apply = estate.start(APPLY);
-
-    // The first round asks twice, and so does the first attempt of the second.
-    let attempts = || estate.count_asked("plan") / 2;
-    while attempts() < 2 {
-        std::thread::sleep(std::time::Duration::from_millis(20));
-    }
+    let mut apply = started_until(&estate, APPLY, "Asking again in 2 s");
     estate.world.write("served", "");
 
-    let output = apply.wait_with_output().unwrap();
-    let printed = text(&output.stdout) + &text(&output.stderr);
-    has(&printed, "Asking again in 2 s");
-    has(&printed, "Resources: 2 added");
+    assert!(apply.wait().unwrap().success());
+    has(&estate.world.read("printed"), "Resources: 2 added");
 }
 
 #[test]

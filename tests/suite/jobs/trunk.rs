@@ -1,6 +1,6 @@
 //! Jobs with numbers on one state. What needs git is in `tests/commands/git`.
 
-use crate::support::commands::{APPLY, assert_unlocked, ended};
+use crate::support::commands::{APPLY, assert_unlocked, ended, started_until};
 use crate::support::estate::Estate;
 use crate::support::sealing::{REKEY, seal};
 use crate::support::site::Site;
@@ -31,19 +31,6 @@ fn held(estate: &mut Estate, line: &str, call: &str) -> Child {
     });
     estate.rules = json!([]);
     running
-}
-
-/// Starts a command, and returns it once it has printed a text. All that it prints is in `printed`.
-fn started_until(estate: &Estate, line: &str, wanted: &str) -> Child {
-    let file = std::fs::File::create(estate.world.dir.join("printed")).unwrap();
-    let mut command = estate.command(&Vec::from_iter(line.split(' ')));
-    let running = command
-        .stdout(file.try_clone().unwrap())
-        .stderr(file)
-        .spawn();
-
-    wait_until(|| estate.world.read("printed").contains(wanted));
-    running.unwrap()
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Runs commands on an estate, one at a time or side by side.
 
 use super::estate::Estate;
-use super::world::text;
+use super::world::{text, wait_until};
 use std::collections::BTreeSet;
 use std::process::Child;
 
@@ -19,6 +19,19 @@ pub(crate) fn ended(command: Child) -> (i32, String) {
         output.status.code().unwrap_or(-1),
         text(&output.stdout) + &text(&output.stderr),
     )
+}
+
+/// Starts a command, and returns it once it has printed a text. All that it prints is in `printed`.
+pub(crate) fn started_until(estate: &Estate, line: &str, wanted: &str) -> Child {
+    let file = std::fs::File::create(estate.world.dir.join("printed")).unwrap();
+    let mut command = estate.command(&Vec::from_iter(line.split(' ')));
+    let running = command
+        .stdout(file.try_clone().unwrap())
+        .stderr(file)
+        .spawn();
+
+    wait_until(|| estate.world.read("printed").contains(wanted));
+    running.unwrap()
 }
 
 /// Runs command lines at the same time.
