@@ -6,7 +6,7 @@
 
 use crate::cancellation::Cancellation;
 use crate::diagnostics::{about, not_ready};
-use crate::earlier::EarlierWork;
+use crate::earlier_rounds::EarlierWork;
 use crate::evaluator::client::EvaluatorClient;
 use crate::evaluator::ephemeral::{DropEphemerals, PrepareCall, SetEphemeral};
 use crate::evaluator::state::{EphemeralCall, EphemeralStep};

@@ -68,6 +68,11 @@ pub(crate) struct PublishPlanned {
 #[rtype(result = "()")]
 pub(crate) struct Restore(pub(crate) Vec<(usize, PublishedValue)>);
 
+/// Takes back the planned values of these nodes. Returns those that have no recorded object.
+#[derive(Message)]
+#[rtype(result = "Vec<usize>")]
+pub(crate) struct ShowAsRecorded(pub(crate) Vec<usize>);
+
 /// Publishes the values of an applied node.
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -250,6 +255,18 @@ impl Handler<Restore> for Evaluator {
 
     fn handle(&mut self, Restore(nodes): Restore, _: &mut Self::Context) {
         self.state().restore(nodes);
+    }
+}
+
+impl Handler<ShowAsRecorded> for Evaluator {
+    type Result = Vec<usize>;
+
+    fn handle(
+        &mut self,
+        ShowAsRecorded(nodes): ShowAsRecorded,
+        _: &mut Self::Context,
+    ) -> Vec<usize> {
+        self.state().show_as_recorded(nodes)
     }
 }
 

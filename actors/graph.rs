@@ -401,6 +401,12 @@ impl ResourceGraph {
         )
     }
 
+    /// Returns the declared dependencies of an address, sorted. One without a node has none.
+    pub(crate) fn dependencies_of(&self, address: &Address) -> &[Address] {
+        self.index(address)
+            .map_or(&[], |it| &self.nodes[it].dependencies)
+    }
+
     /// Returns these nodes, and all that the declared data sources among them read.
     pub(crate) fn with_indirect<'a>(&'a self, nodes: &'a [Address]) -> BTreeSet<&'a Address> {
         pravo_plan::usage::through_data_sources(nodes, |address| {

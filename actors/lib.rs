@@ -18,7 +18,7 @@ pub mod branch;
 mod cancellation;
 pub mod codes;
 mod diagnostics;
-mod earlier;
+mod earlier_rounds;
 mod ephemeral;
 mod evaluator;
 mod findings;
@@ -45,7 +45,7 @@ mod transaction;
 mod trunk;
 mod writes;
 
-pub use earlier::EarlierWork;
+pub use earlier_rounds::EarlierWork;
 pub use findings::Findings;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use graph::undecided::imports::WaitingImports;

@@ -1,6 +1,6 @@
 //! Defines the options of a session and of an apply, and the result of an import.
 
-use crate::earlier::EarlierWork;
+use crate::earlier_rounds::EarlierWork;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;

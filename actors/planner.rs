@@ -10,6 +10,7 @@
 //! Read next: `planner/plan_run.rs`, and later `planner/apply_run.rs`.
 
 mod apply_run;
+mod changed_objects;
 pub(crate) mod context;
 mod gate;
 mod gather;
@@ -17,6 +18,7 @@ mod others;
 mod plan_run;
 mod removed;
 mod results;
+mod ties;
 
 pub use apply_run::PreviewedTurn;
 

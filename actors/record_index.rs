@@ -2,6 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use pravo_model::{Address, Record};
+use pravo_plan::coverage::uses::RecordedUses;
 use pravo_plan::usage::{UsageGraph, users_of};
 use pravo_store::{Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
@@ -110,19 +111,6 @@ impl RecordIndex {
         all.into_iter()
     }
 
-    /// Returns the uses that the text declares or a record has.
-    pub(crate) fn uses(&self) -> UsageGraph {
-        let nodes = self.graph.nodes.iter();
-        let declared = nodes.map(|it| (&it.decl.address, it.dependencies.iter().collect()));
-        let recorded = self.indexed().map(|(_, it)| (&it.addr, self.used_by(it)));
-        UsageGraph::new(declared.chain(recorded))
-    }
-
-    /// Returns each group that a record names, with the records that are used through it.
-    pub(crate) fn groups(&self) -> BTreeMap<Address, Vec<Address>> {
-        pravo_plan::usage::through_groups(self.indexed().map(|(_, stored)| &stored.value))
-    }
-
     /// Returns pairs of an address and one that it needs, by which each object that `ends` needs
     /// those of `users` that use it.
     pub(crate) fn needed_users<'a>(
@@ -151,12 +139,16 @@ impl RecordIndex {
         }
         pairs
     }
+}
 
-    /// Returns the nodes and groups that the object of a record, or a deposed one, may still use.
-    ///
+impl RecordedUses for RecordIndex {
+    fn record(&self, address: &Address) -> Option<&Record> {
+        Some(&self.get(address)?.value)
+    }
+
     /// A state file has edges only between blocks, so its records seem to use all instances. Where
     /// both ends of such an edge are declared, the text says if it is one.
-    pub(crate) fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
+    fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
         let mut used = pravo_plan::usage::through_records(record.all_dependencies(), |node| {
             Some(&self.get(node)?.value)
         });
@@ -171,5 +163,17 @@ impl RecordIndex {
             );
         }
         used
+    }
+
+    fn groups(&self) -> BTreeMap<Address, Vec<Address>> {
+        pravo_plan::usage::through_groups(self.indexed().map(|(_, stored)| &stored.value))
+    }
+
+    /// Returns the uses that the text declares or a record has.
+    fn uses(&self) -> UsageGraph {
+        let nodes = self.graph.nodes.iter();
+        let declared = nodes.map(|it| (&it.decl.address, it.dependencies.iter().collect()));
+        let recorded = self.indexed().map(|(_, it)| (&it.addr, self.used_by(it)));
+        UsageGraph::new(declared.chain(recorded))
     }
 }

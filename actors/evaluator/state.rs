@@ -20,7 +20,7 @@ mod triggers;
 mod unused;
 mod verify;
 
-use crate::earlier::EarlierWork;
+use crate::earlier_rounds::EarlierWork;
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
 use crate::named_files::NamedFiles;
@@ -337,6 +337,15 @@ impl EvalState {
                 self.settle(*dependency);
             }
         }
+    }
+
+    /// Takes back the planned values of some nodes. Returns those that have no recorded object.
+    pub(crate) fn show_as_recorded(&mut self, mut nodes: Vec<usize>) -> Vec<usize> {
+        for index in &nodes {
+            self.enter(*index, PublishedValue::Same);
+        }
+        nodes.retain(|index| self.record(*index).is_none_or(|it| it.gone));
+        nodes
     }
 
     fn forget_values(&mut self) {

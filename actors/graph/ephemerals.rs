@@ -151,6 +151,13 @@ impl ResourceGraph {
         self.opened(own.iter().chain(of_provider))
     }
 
+    /// Returns all ephemeral resources.
+    pub(crate) fn ephemeral_resources(&self) -> impl Iterator<Item = &Address> {
+        let all = self.ephemerals.list.iter();
+        all.filter(|it| matches!(it.kind, EphemeralKind::Ephemeral(..)))
+            .map(EphemeralValue::address)
+    }
+
     /// Returns those whose values a resource may leave in its object. The login of a provider ends
     /// with the apply.
     pub(crate) fn ephemerals_sent_by(&self, node: usize) -> impl Iterator<Item = &Address> {

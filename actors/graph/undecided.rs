@@ -210,18 +210,13 @@ impl UndecidedContainers {
     }
 
     /// Returns the containers that leave work for the next apply: those that are known to hold
-    /// resources, and those that look like data and are the reason why something is `held`. Omits
-    /// those that wait for a node which a partial plan leaves out.
+    /// resources, and those that look like data and are the reason why something is `held`.
     pub(crate) fn with_work(
         &self,
-        left_out: &BTreeSet<Address>,
+        is_selected: impl Fn(&OpenContainer) -> bool,
         held: &[Address],
     ) -> Vec<&OpenContainer> {
-        let is_planned = |container: &&OpenContainer| {
-            let mut awaited = container.waits_for.iter();
-            !awaited.any(|node| left_out.contains(node))
-        };
-        let planned = self.containers.iter().filter(is_planned);
+        let planned = self.containers.iter().filter(|it| is_selected(it));
         let (data, mut shown): (Vec<_>, Vec<_>) =
             planned.partition(|container| container.undecided == Undecided::Data);
         let mut explained = Deciders::default();

@@ -1,4 +1,4 @@
-//! Asks a provider about an existing object once more, before the steps of an apply begin.
+//! Asks a provider about an existing object once more, before or after the steps of an apply.
 
 use super::ask::{Object, ProviderPlan, ResourceClient};
 use super::context::NodeContext;
@@ -9,6 +9,7 @@ use crate::graph::ephemerals::EphemeralReader;
 use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Block, Data, Record};
+use pravo_plan::Action;
 use pravo_plan::refreshed::differing_arguments;
 
 /// Returns what the provider of a node plans for its record now, or `None` if that provider can't
@@ -46,6 +47,24 @@ pub(crate) async fn plan_from(
             .await
     })
     .await
+}
+
+/// Reads the object of a record, and returns true unless its provider then plans no change.
+pub(crate) async fn may_need_change(context: &NodeContext, index: usize, record: &Record) -> bool {
+    let node = &context.graph.nodes[index];
+    let Ok(config) = config_of(context, index).await else {
+        return true;
+    };
+
+    let action = with_client(context, node, async |client| {
+        let (found, _) = client.refresh(&client.stored(record).await?).await?;
+        if found.data.is_null() {
+            return Ok(Action::Create);
+        }
+        let wanted = node.wants(&config, false);
+        Ok(client.propose(&found, record.tainted, wanted).await?.action)
+    });
+    !matches!(action.await, Ok(Some(Action::NoOp)))
 }
 
 /// Reads a data source. Returns `None` if its configuration or that of its provider is not known.

@@ -16,6 +16,7 @@ mod confirm;
 mod free;
 mod guard;
 mod interrupt;
+mod left;
 mod locks;
 mod mark_for_refresh;
 mod node_task;
@@ -53,6 +54,7 @@ use pravo_model::{
     Address, Data, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
     TransactionKind,
 };
+use pravo_plan::coverage::Coverage;
 use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::{Plan, usage};
@@ -170,11 +172,13 @@ async fn apply_part(
 
         let state = context.locker.state();
         let outputs = state.merge_outputs(&OutputEdits::default()).await?;
-        if is_last {
+        let left = left::names(context, &plan, &plan.coverage(&later)).await;
+        if is_last && left.is_none() {
             turn::finish(context, &plan).await?;
         }
         return Ok(Applied {
             outputs,
+            left: left.filter(|_| later.is_empty()),
             ..Applied::default()
         });
     }
@@ -322,13 +326,11 @@ impl ApplyRun<'_> {
         self.finish_transaction(&mut applied).await;
 
         // A job that waits for these locks finds the note when it plans again.
-        let is_done = self.is_last
-            && applied.error.is_none()
-            && self.unapplied().next().is_none()
-            && self
-                .unchecked_resources()
-                .await
-                .is_ok_and(|it| it.is_empty());
+        let mut left = match applied.error {
+            None => self.left_after_steps().await,
+            Some(_) => Coverage::default(),
+        };
+        let is_done = self.is_last && applied.error.is_none() && !left.is_unfinished();
         if is_done && let Err(error) = turn::finish(self.context, &self.plan).await {
             add_error(&mut applied, error);
         }
@@ -338,7 +340,10 @@ impl ApplyRun<'_> {
         }
 
         if applied.error.is_none() && !self.plan.is_destroy() {
-            self.review(&mut applied).await;
+            self.review(&mut applied, &mut left).await;
+            if self.later.is_empty() {
+                applied.left = left::names(self.context, &self.plan, &left).await;
+            }
         }
         Ok(applied)
     }

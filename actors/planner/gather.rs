@@ -26,6 +26,7 @@ mod summary;
 pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use change::declared_change;
 pub(super) use outputs::recorded_outputs;
+pub(super) use postponed::open_containers;
 pub(super) use sensitive::mark;
 
 use super::results::PlanResults;
@@ -35,7 +36,7 @@ use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use actix::Addr;
-use pravo_model::record::CarriedWrites;
+use pravo_model::record::{CarriedWrites, KnownEdges};
 use pravo_model::{Address, Revision};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::saved::Selection;
@@ -172,6 +173,12 @@ impl PlannedWork {
         let needs = (options.purpose.may_save() || applies_in_parts || is_drift)
             .then(|| needs::find(graph, results, &self));
 
+        let known_edges = if options.purpose.may_save() {
+            recorded::known_edges(graph, &results.records, &self.changes)
+        } else {
+            KnownEdges::default()
+        };
+
         let awaiting = &self.postponed.awaiting_provider;
         let left_alone = options
             .lists_all()
@@ -204,6 +211,7 @@ impl PlannedWork {
             equal_tfstate: None,
             planned_states: self.planned_states,
             needs: needs.unwrap_or_default(),
+            known_edges,
             own_answers: Vec::new(),
             applied_changes: Vec::new(),
             stopped: stopped.collect(),

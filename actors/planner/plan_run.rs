@@ -15,23 +15,23 @@ mod commits;
 mod confirm;
 mod digests;
 mod guard;
-mod hold;
 mod import;
-mod late_reads;
 mod links;
 mod moves;
 mod others;
 mod propagate;
 mod refresh_expired;
 mod refresh_only;
+mod renewals;
 mod requests;
 mod rounds;
 mod select;
+mod selector;
+mod settle;
 mod sign_in;
 mod start_providers;
 mod stuck;
 mod taken_over;
-mod ties;
 mod undo;
 mod unmerged;
 mod unrecorded;
@@ -61,12 +61,11 @@ use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
 use actix::{Actor, Addr};
+use others::{JobsAtStart, OtherJobs};
 use pravo_model::{
-    Address, Data, Diagnostic, Event, Lock, Mode, NewestJobMark, Status, TransactionId,
-    TransactionKind,
+    Address, Data, Diagnostic, Event, Lock, Mode, Status, TransactionId, TransactionKind,
 };
 use pravo_plan::{Change, Plan, Reason, Refresh};
-use pravo_store::RunningApply;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -115,14 +114,7 @@ struct PlanRun<'a> {
     losses: HashMap<String, usize>,
     /// The number of messages that were sent along edges.
     messages: u64,
-    /// The applies that held locks when the state was read.
-    running: Vec<RunningApply>,
-    /// The place in the log from which on applies may change what this plan reads.
-    log_start: Option<String>,
-    /// The mark of the newest job at that time.
-    newest: NewestJobMark,
-    /// True if the mark was read before the locks, and those before the records.
-    is_read_in_order: bool,
+    jobs: JobsAtStart,
     /// The work of other branches that has shown only while planning, and all that waits for it.
     found_foreign: BTreeMap<Address, Foreign>,
     /// The records from Terraform's file that were compared with the base of a branch.
@@ -138,7 +130,7 @@ impl<'a> PlanRun<'a> {
         let drift = self.options.goal == RunGoal::Drift;
         let refresh = self.options.refresh;
 
-        self.refuse_if_superseded()?;
+        self.other_jobs().refuse_if_superseded()?;
         if self.options.goal == RunGoal::RefreshOnly {
             return self.plan_refresh_only().await;
         }
@@ -170,12 +162,16 @@ impl<'a> PlanRun<'a> {
 
         self.fail_on_node_errors()?;
         self.refuse_held_replacements()?;
-        self.refuse_split_namesakes()?;
+
+        // A search for drift is never applied, so it can harm nothing.
+        if !drift {
+            self.settle_ties().await?;
+        }
 
         // Nothing is destroyed on the word of one evaluation: a second, plain one has to agree.
         if !destroy && !drift {
-            warnings.extend(self.check_conditions().await?);
-            self.confirm_destruction().await?;
+            warnings.extend(confirm::check_conditions(self.context, &self.results).await?);
+            confirm::destruction(self.context, &self.results).await?;
         }
 
         self.finish_plan(warnings, is_whole, covers_all_nodes).await
@@ -194,15 +190,16 @@ impl<'a> PlanRun<'a> {
         // "No changes" needs a second evaluation too.
         let is_drift = self.options.goal == RunGoal::Drift;
         if covers_all_nodes && !is_drift && !work.has_changes() && work.postponed.open.is_empty() {
-            self.confirm_no_changes().await?;
+            confirm::no_changes(self.context).await?;
         }
         self.mark_unused_answers(&mut work.changes).await?;
         self.mark_carried_answers(&mut work.changes);
         self.mark_lifted_protections(&mut work.changes);
-        self.add_links(&mut work.changes).await?;
+        links::add(self.context, &mut work.changes).await?;
 
-        let running = self.running_beside(&work, is_whole);
-        let (seen, of_commits) = self.compare_with_commits(&work, &running, is_whole);
+        let jobs = self.other_jobs();
+        let running = jobs.running_beside(&work, is_whole);
+        let (seen, of_commits) = jobs.compare_with_commits(&work, &running, is_whole);
         let mut plan = work.into_plan(
             self.context,
             &self.results,
@@ -212,22 +209,17 @@ impl<'a> PlanRun<'a> {
             running.in_flight,
         );
 
-        // A plan for a part must not harm what it leaves out.
-        self.check_branch(&plan).await?;
-        self.refuse_stranded_users(&plan)?;
+        self.refuse_other_files(&plan)?;
         self.refuse_unnamed_destroys(&plan)?;
-        if self.options.goal == RunGoal::Match {
-            self.refuse_replacements_by_late_reads(&plan)?;
-        }
 
-        let of_skipped = self.check_skipped(&plan)?;
-        self.check_limit(&plan)?;
-        let of_running = self.check_running(running, &plan).await?;
+        let of_skipped = jobs.check_skipped(&plan)?;
+        jobs.check_limit(&plan)?;
+        let of_running = jobs.check_running(running, &plan).await?;
 
         plan.warnings
             .extend([of_skipped, of_running, of_commits].concat());
         if self.options.goal == RunGoal::Match && covers_all_nodes && !plan.has_changes() {
-            plan.has_unknown_conditions = self.has_unknown_conditions().await?;
+            plan.has_unknown_conditions = confirm::has_unknown_conditions(self.context).await?;
         }
         self.add_digests(&mut plan).await?;
         Ok(plan)
@@ -324,10 +316,12 @@ impl<'a> PlanRun<'a> {
             can_wait: HashSet::new(),
             losses: HashMap::new(),
             messages: 0,
-            running: rest.running,
-            log_start: rest.log_start,
-            newest: rest.newest,
-            is_read_in_order: rest.is_in_order,
+            jobs: JobsAtStart {
+                running: rest.running,
+                log_start: rest.log_start,
+                newest: rest.newest,
+                is_read_in_order: rest.is_in_order,
+            },
             found_foreign: BTreeMap::new(),
             compared_with_base: HashSet::new(),
             results: PlanResults::new(
@@ -343,7 +337,7 @@ impl<'a> PlanRun<'a> {
     async fn logged_plan(&mut self) -> Result<Plan, RunError> {
         let started = std::time::Instant::now();
         let planned = match self.plan_all().await {
-            Err(error) => Err(self.after_older_jobs(error).await),
+            Err(error) => Err(self.other_jobs().after_older_jobs(error).await),
             planned => planned,
         };
         self.context.progress.emit(Event::PhaseCompleted {
@@ -620,6 +614,15 @@ impl<'a> PlanRun<'a> {
 
         self.errors.push((rank, error));
         None
+    }
+
+    fn other_jobs(&self) -> OtherJobs<'_> {
+        OtherJobs {
+            context: self.context,
+            options: &self.options,
+            results: &self.results,
+            jobs: &self.jobs,
+        }
     }
 
     /// Spells an address for a message.

@@ -11,9 +11,12 @@ use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use by_index::ByIndex;
 use pravo_model::{Address, Data, Lock, Mode, Outputs, SparseBox, Time};
+use pravo_plan::coverage::{Coverage, Outside};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
+use pravo_plan::saved::Selection;
 use pravo_plan::{Action, PlannedState, ReadKind, Reason};
+use pravo_spec::OpenContainer;
 use pravo_store::Versioned;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -45,8 +48,8 @@ pub(super) struct PlanResults {
     pub(super) waiting: BTreeMap<Address, WaitingNode>,
     /// One sentence for each change that comes a round before something that it belongs to.
     pub(super) split: BTreeSet<String>,
-    /// The records that the held records depend on.
-    pub(super) used_by_held: BTreeSet<Address>,
+    /// The nodes whose old objects stay deposed, because something outside still uses them.
+    pub(super) keeps_deposed: BTreeSet<Address>,
     /// The containers that were open in any round, with the nodes that they waited for.
     pub(super) deciders: Deciders,
     /// The nodes and records that `-only` or `-except` leave out.
@@ -81,6 +84,52 @@ pub(super) struct ForgottenObjects {
 }
 
 impl PlanResults {
+    /// Returns all that the plan leaves out by now.
+    pub(super) fn coverage(&self) -> Coverage {
+        let mut coverage = Coverage::default();
+        coverage.leave_out(self.foreign.keys(), Outside::OtherBranch);
+        coverage.leave_out(&self.left_out, Outside::Unselected);
+        coverage.leave_out(&self.held, Outside::LaterRound);
+        coverage
+    }
+
+    /// Returns true if the plan covers all nodes that a container waits for.
+    pub(super) fn is_decided_by_plan(&self, container: &OpenContainer) -> bool {
+        !container
+            .waits_for
+            .iter()
+            .any(|it| self.left_out.contains(it))
+    }
+
+    /// Returns true if the next round of this command would plan what a container declares.
+    pub(super) fn selects(
+        &self,
+        graph: &ResourceGraph,
+        selection: &Selection,
+        container: &OpenContainer,
+    ) -> bool {
+        let is_named = |name: &Address| {
+            let path = container.path.as_ref();
+            path.is_none_or(|it| graph.spelling.selects(name, it) || name.is_in(it.as_str()))
+        };
+        let is_read = || {
+            container
+                .readers
+                .iter()
+                .any(|it| !self.left_out.contains(it))
+        };
+
+        self.is_decided_by_plan(container)
+            && match selection {
+                Selection::All => true,
+                Selection::Only(names) => names.iter().any(is_named) || is_read(),
+                // To exclude one instance leaves the others selected.
+                Selection::Except(names) => !names
+                    .iter()
+                    .any(|name| (container.path.iter()).any(|it| graph.spelling.selects(name, it))),
+            }
+    }
+
     /// Returns the nodes and records that the plan says nothing about.
     pub(super) fn unselected(&self) -> impl Iterator<Item = &Address> {
         self.left_out.difference(&self.as_recorded)
@@ -126,7 +175,7 @@ impl PlanResults {
             held_replacements: BTreeSet::new(),
             waiting: BTreeMap::new(),
             split: BTreeSet::new(),
-            used_by_held: BTreeSet::new(),
+            keeps_deposed: BTreeSet::new(),
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),
             as_recorded: BTreeSet::new(),
@@ -180,34 +229,11 @@ impl PlanResults {
         self.dirty = Some((0..planned.len()).collect());
     }
 
-    /// Holds the undeclared records that an open container may still need, and those that a held
-    /// record uses.
+    /// Holds the undeclared records that an open container may still need.
     pub(super) fn hold_undeclared(&mut self, graph: &ResourceGraph) {
         let kept = self.records.undeclared();
         let kept = kept.filter(|record| graph.undecided.keeps(record));
         self.held.extend(kept.map(|record| record.addr.clone()));
-        let mut users: Vec<Address> = self.held.iter().cloned().collect();
-        if users.is_empty() {
-            return;
-        }
-
-        // The first user of a group holds its members for all.
-        let mut groups = self.records.groups();
-        while let Some(user) = users.pop() {
-            let Some(record) = self.records.get(&user) else {
-                continue;
-            };
-
-            let named = self.records.used_by(record);
-            let members =
-                Vec::from_iter(named.iter().filter_map(|it| groups.remove(*it)).flatten());
-            for used in named.into_iter().chain(&members) {
-                self.used_by_held.insert(used.clone());
-                if self.records.of(None, used).is_some() && self.held.insert(used.clone()) {
-                    users.push(used.clone());
-                }
-            }
-        }
     }
 
     /// Returns the undeclared records that are to be deleted.

@@ -9,7 +9,7 @@ use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
 use pravo_store::Records;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 /// The declarations of one commit.
@@ -21,6 +21,8 @@ pub struct SkippedText {
     pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
     /// The configuration of each resource that has no errors.
     pub(super) configs: HashMap<Address, ConfiguredResource>,
+    /// The records that it does not declare, and for whose destroy it has a provisioner.
+    with_destroy_commands: HashSet<Address>,
     /// The resources by the addresses in their `$from`.
     successors: HashMap<Address, Arc<NodeDecl>>,
     undeclared: Arc<Undeclared>,
@@ -54,6 +56,7 @@ impl SkippedText {
                 .map(|it| (it.address.clone(), Arc::clone(it)))
                 .collect(),
             configs: HashMap::new(),
+            with_destroy_commands: HashSet::new(),
             successors,
             undeclared: Arc::clone(&declared.undeclared),
             open,
@@ -70,7 +73,14 @@ impl SkippedText {
         records: Records,
     ) {
         let mut state = EvalState::new(spec, Arc::clone(graph), None);
-        state.load(PlanInput::of(RecordIndex::new(graph, records), Time::EPOCH));
+        let records = RecordIndex::new(graph, records);
+        state.load(PlanInput::of(records.clone(), Time::EPOCH));
+
+        for record in records.undeclared().filter(|it| it.mode == Mode::Managed) {
+            if state.may_run_destroy_command(record) {
+                self.with_destroy_commands.insert(record.addr.clone());
+            }
+        }
 
         for &index in &graph.sorted {
             if let Some(config) = state.arguments_of(index) {
@@ -95,6 +105,14 @@ impl SkippedText {
         if next.differs_from(replayed_record) || next.outcome != replayed_record.outcome {
             next.commit = commit.clone();
         }
+
+        let is_destroyed =
+            next.outcome == ReplayOutcome::Destroyed && next.outcome != replayed_record.outcome;
+        if is_destroyed && !self.has_run && self.with_destroy_commands.contains(&next.address) {
+            let commit = commit.clone();
+            next.add_conflict(ReplayConflict::DestroyCommand { commit });
+        }
+
         let is_absent =
             next.outcome != ReplayOutcome::Recorded && !self.resources.contains_key(&next.address);
         if is_absent || next.has_ended() || self.has_run {

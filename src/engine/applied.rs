@@ -34,10 +34,9 @@ pub struct Applied {
     pub policies: PolicyChanges,
     /// True if this was a destroy, or the last part of one.
     pub is_destroy: bool,
-    /// True if something waited for this apply, and can be planned now.
+    /// True if something waited for this apply, and can be planned now. Only a single plan can end
+    /// like that, since [`Project::plan_and_apply`](crate::Project::plan_and_apply) goes on.
     pub needs_another_apply: bool,
-    /// True if that includes a resource which its provider could not plan yet.
-    pub has_waiting_resource: bool,
     /// The quoted command for that apply.
     #[doc(hidden)]
     pub next_command: String,
@@ -79,8 +78,6 @@ impl Applied {
             next_command: command_hints.quote("apply"),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
-            needs_another_apply: !plan.postponed.open.is_empty() && !plan.is_empty(),
-            has_waiting_resource: !plan.postponed.waiting.is_empty(),
             ..Self::default()
         }
     }
@@ -96,7 +93,7 @@ impl Applied {
             not_started: outcome.not_started,
             transaction: outcome.txn,
             outputs: public_outputs(outcome.outputs),
-            needs_another_apply: self.needs_another_apply || outcome.left.is_some(),
+            needs_another_apply: outcome.left.is_some(),
             left: outcome.left,
             ..self
         };

@@ -94,7 +94,7 @@ pub struct Planned {
     /// True if any time may have passed since the plan was made.
     has_paused: bool,
     has_emitted_overlaps: bool,
-    /// True if the caller makes the further rounds that the options or the root ask for.
+    /// True if the caller makes further rounds until no work is left.
     may_go_on: bool,
     // Fields are dropped in their order, and the run has to end before its context does.
     pub(crate) run: Run,
@@ -222,7 +222,6 @@ impl Planned {
         // The old records need not stay in memory.
         self.run.baseline = Default::default();
 
-        let is_due = self.is_next_round_due();
         let plan = self.document.saved.plan;
         self.context.emit(&Event::ApplyStarting {
             is_empty: plan.is_empty(),
@@ -265,11 +264,11 @@ impl Planned {
         earlier.added_rules.extend(added_rules);
         earlier.began = Some(self.context.began);
 
-        let next = match open.or_else(|| outcome.left.clone()) {
+        let next = match outcome.left.clone() {
             _ if outcome.plans_again => NextRound::PlanAfterWait,
-            Some(rest) => {
+            Some(left) => {
                 Arc::make_mut(&mut earlier.work).waited.extend(waiting);
-                NextRound::PlanOfRest { rest, is_due }
+                NextRound::PlanOfRest(open.unwrap_or(left))
             }
             None => NextRound::Nothing,
         };
@@ -324,21 +323,12 @@ impl Planned {
     fn admit(&mut self) -> Result<ApplyOptions, Error> {
         // The preview of one of many roots leaves this to the plan of its apply.
         let is_preview = self.options.read_only && self.context.is_one_of_many_roots();
-        let goes_on = self.may_go_on && (self.is_next_round_due() || self.options.offers_rounds);
-        if !goes_on && !is_preview {
+        if !self.may_go_on && !is_preview {
             self.refuse_split()?;
         }
 
         let approved = self.run.approvals_of_caller(GrantedApprovals::Unstored)?;
         self.judge()?.admit(approved)
-    }
-
-    /// Returns true if the command has to make another round for the work that this plan leaves.
-    fn is_next_round_due(&self) -> bool {
-        self.run.wants_rounds
-            || self.options.leaves_no_work()
-            || !self.earlier.work.waited.is_empty()
-            || !self.document.plan().postponed.waiting.is_empty()
     }
 
     /// Fails if the plan is right only when the same command applies its next round too.
@@ -352,10 +342,7 @@ impl Planned {
             "one command has to apply this plan and the next: {}",
             split.join("; ")
         ));
-        let mut help = format!("run {} without a saved plan", self.context.command("apply"));
-        if !self.is_next_round_due() {
-            help = format!("set {}, and {help}", self.context.syntax.rounds_setting());
-        }
+        let help = format!("run {} without a saved plan", self.context.command("apply"));
         Err(Error::Failed(vec![error.with_help(help)]))
     }
 

@@ -105,8 +105,6 @@ pub(crate) struct Run {
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
     pub(crate) is_temporary: bool,
-    /// The setting `rounds` of the root.
-    pub(crate) wants_rounds: bool,
     /// True if a plan leaves its writes to the apply.
     carries_writes: bool,
     /// True if the backend has yet to get ready for writing.
@@ -218,7 +216,6 @@ impl Run {
         let positions = BlockPositions::new(specification.declarations());
         let location = specification.settings().state.clone();
         let backend = specification.settings().backend.clone();
-        let wants_rounds = specification.settings().rounds;
         let lock_timeout = options.lock_timeout;
 
         let plugins = match &context.run_plugins {
@@ -266,7 +263,6 @@ impl Run {
             positions,
             backend,
             is_temporary: opened.is_temporary,
-            wants_rounds,
             carries_writes: conventions.carries_writes,
             is_unprepared,
             has_unfinished_moves,

@@ -251,15 +251,8 @@ impl Request {
     /// Returns the result for a plan that was applied before. The work that it left is still left,
     /// unless a job with this number or a higher one has finished since.
     fn already_applied(&self, context: &Context, name: &str, plan: &Plan) -> Applied {
-        let postponed = &plan.postponed;
-        let is_open = !postponed.open.is_empty() || !postponed.held.is_empty();
-        let is_work_left = match self.options.sequence {
-            Some(number) if is_open || !postponed.awaiting_provider.is_empty() => {
-                !has_finished_job(context, number)
-            }
-            _ => is_open,
-        };
-        if !is_work_left {
+        let has_finished = |number: u64| has_finished_job(context, number);
+        if !plan.coverage(&[]).is_unfinished() || self.options.sequence.is_some_and(has_finished) {
             let plan = name.to_owned();
             self.emit(context, &Event::AlreadyApplied { plan });
             return Applied::default();
@@ -270,7 +263,6 @@ impl Request {
         self.emit(context, &Event::Waiting { message });
         Applied {
             needs_another_apply: true,
-            has_waiting_resource: !postponed.waiting.is_empty(),
             next_command: context.command("apply"),
             left: Some(left),
             ..Applied::default()
@@ -417,10 +409,8 @@ fn load_if_edited(context: &Context, saved: &SavedPlanData) -> Option<pravo_spec
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
 fn expected_of(saved: &SavedPlanData, part: &PlanPart, command_hints: &CommandHints) -> Applied {
-    let is_last = part.later.is_empty();
     Applied {
-        is_destroy: is_last && saved.plan.is_destroy(),
-        needs_another_apply: is_last && !saved.plan.postponed.open.is_empty(),
+        is_destroy: part.later.is_empty() && saved.plan.is_destroy(),
         ..Applied::expected(&part.plan, command_hints)
     }
 }

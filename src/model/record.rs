@@ -11,7 +11,7 @@ mod sparse_box;
 pub use attributes::{Attributes, PrivateData};
 pub use carried::{CarriedRefresh, CarriedWrites};
 pub use expectations::{
-    Expectations, ExpectedDestroy, ExpectedDetails, StaleRecord, new_user_text,
+    Expectations, ExpectedDestroy, ExpectedDetails, KnownEdges, StaleRecord, new_user_text,
 };
 pub use moves::{MoveBatch, MoveHistory, PendingMove};
 pub use packed::PackedRecords;

@@ -165,10 +165,10 @@ impl Summary {
             _ if self.refresh_only => {
                 "No changes. Your infrastructure still matches the state.".to_owned()
             }
-            _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.open => "No changes. Which other resources exist is known only after an \
                                apply."
                 .to_owned(),
+            _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.refresh_off && self.refreshed > 0 => {
                 format!("{matches} Only data sources were read.")
             }

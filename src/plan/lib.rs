@@ -4,6 +4,7 @@
 //! - [`Plan`] holds the [`Change`]s, each with its [`Reason`]s, and their [`Summary`].
 //! - [`reach`] decides which nodes are planned and which records are read.
 //! - [`propagation`] passes changes along dependency edges, and [`order`] orders an apply.
+//! - [`coverage`] says what a plan leaves out, and what follows from that.
 //! - [`causes`] says which change has caused which.
 //! - [`document()`] turns a plan into JSON.
 //! - [`saved`] stores a plan in a file, and splits it into parts.
@@ -12,6 +13,7 @@ pub mod causes;
 pub mod change;
 pub mod closing;
 pub mod cover;
+pub mod coverage;
 pub mod decide;
 pub mod document;
 pub mod drift;

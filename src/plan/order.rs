@@ -191,10 +191,37 @@ impl Graph {
         mask
     }
 
+    /// Returns, for each node, the first of some nodes that it depends on, directly or not.
+    pub fn first_reaching(&self, from: &[usize]) -> Vec<Option<usize>> {
+        first_sources(&self.downstream, from)
+    }
+
+    /// Returns, for each node, the first of some nodes that depends on it, directly or not.
+    pub fn first_needing(&self, by: &[usize]) -> Vec<Option<usize>> {
+        first_sources(&self.upstream, by)
+    }
+
     /// Like [`Graph::needed`], but does not pass through groups.
     pub fn read(&self, by: impl IntoIterator<Item = usize>) -> Vec<bool> {
         closure_by(self.nodes, by, |node| self.upstream(node))
     }
+}
+
+/// Returns, for each node, the first of the `sources` from which some edges lead to it.
+fn first_sources(edges: &Edges, sources: &[usize]) -> Vec<Option<usize>> {
+    let mut source_of = vec![None; edges.len()];
+    for source in sources {
+        let mut open = vec![*source];
+        while let Some(node) = open.pop() {
+            for next in &edges[node] {
+                if source_of[*next].is_none() {
+                    source_of[*next] = Some(*source);
+                    open.push(*next);
+                }
+            }
+        }
+    }
+    source_of
 }
 
 fn hash(address: &Address) -> u64 {

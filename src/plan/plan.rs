@@ -10,7 +10,7 @@ use crate::reason::Wording;
 use crate::{Change, Reason, Summary};
 use pravo_model::branch::BranchEdits;
 use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
-use pravo_model::record::CarriedWrites;
+use pravo_model::record::{CarriedWrites, KnownEdges};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
 use serde::{Deserialize, Serialize};
@@ -314,6 +314,10 @@ pub struct Plan {
     /// For each node that is changed or read, the nodes that must be applied in the same part or
     /// earlier. Only a plan that may be applied in parts has them.
     pub needs: BTreeMap<Address, Vec<Address>>,
+    /// The edges that the summary of a stored plan keeps. Only a new plan that may be stored has
+    /// them.
+    #[serde(skip)]
+    pub known_edges: KnownEdges,
     /// In a part of a saved plan, the unused and the carried answers of the whole plan. No record
     /// need hold them, and each part may use one, for example as the credentials of a provider.
     #[serde(skip)]

@@ -48,9 +48,10 @@ impl Plan {
             }
         }
 
-        if details.destroys.values().any(|it| it.is_replaced) {
-            let lists = [later, &self.postponed.held, &self.postponed.left_out];
-            details.unplanned = lists.into_iter().flatten().cloned().collect();
+        if !details.destroys.is_empty() {
+            let coverage = self.coverage(later);
+            details.unplanned = coverage.iter().map(|(it, _)| it.clone()).collect();
+            details.known_edges = self.known_edges.clone();
         }
         expected
     }

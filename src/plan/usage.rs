@@ -38,6 +38,27 @@ impl UsageGraph {
         self.addresses(&self.0.needed(indexes))
     }
 
+    /// Returns pairs of one of the `users` and one of the `used` that it uses. Each address that
+    /// could be in a pair is in at least one, and the time stays linear.
+    pub fn pairs<'a>(
+        &self,
+        users: impl IntoIterator<Item = &'a Address>,
+        used: impl IntoIterator<Item = &'a Address>,
+    ) -> Vec<(&Address, &Address)> {
+        let graph = &self.0;
+        let users = Vec::from_iter(users.into_iter().filter_map(|it| graph.index(it)));
+        let used = Vec::from_iter(used.into_iter().filter_map(|it| graph.index(it)));
+        let (user_of, used_by) = (graph.first_needing(&users), graph.first_reaching(&used));
+
+        let mut pairs = BTreeSet::new();
+        pairs.extend(used.iter().filter_map(|it| Some((user_of[*it]?, *it))));
+        pairs.extend(users.iter().filter_map(|it| Some((*it, used_by[*it]?))));
+        let pairs = pairs.into_iter().filter(|(user, used)| user != used);
+        pairs
+            .map(|(user, used)| (graph.address(user), graph.address(used)))
+            .collect()
+    }
+
     fn addresses(&self, mask: &[bool]) -> BTreeSet<&Address> {
         let indexes = (0..mask.len()).filter(|index| mask[*index]);
         indexes.map(|index| self.0.address(index)).collect()

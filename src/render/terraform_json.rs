@@ -182,10 +182,7 @@ pub fn document(saved: &SavedPlanData, surroundings: &Surroundings, redact: bool
         checks,
         timestamp: &plan.header.created,
         applyable: plan.has_work(),
-        complete: plan.postponed.left_out.is_empty()
-            && plan.postponed.held.is_empty()
-            && plan.postponed.awaiting_provider.is_empty()
-            && plan.postponed.open.is_empty(),
+        complete: plan.coverage(&[]).is_whole(),
         errored: false,
     };
     json!(document)

@@ -135,8 +135,8 @@ pub struct OpenContainer {
 /// The inputs that the nodes of an open container have to get in the same apply as other nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedInputs {
-    /// The ephemeral resources that they may read.
-    pub ephemerals: Vec<Address>,
+    /// The ephemeral resources that they may read, or `None` if it may be any.
+    pub ephemerals: Option<Vec<Address>>,
     /// The nodes whose changes may replace them, each with the path that counts.
     pub triggers: Vec<(Address, pravo_model::AttributePath)>,
 }

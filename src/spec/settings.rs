@@ -70,8 +70,8 @@ pub struct Settings {
     pub omit_null_outputs: bool,
     /// `$settings.publish_tfstate`. If true, pravo keeps Terraform's state file up to date.
     pub publish_tfstate: Option<bool>,
-    /// `$settings.rounds`. If true, an apply plans again for whatever its first plan could not
-    /// know.
+    /// `$settings.rounds`. If true, a resource may wait for the next round under the name `tofu`
+    /// too.
     pub rounds: bool,
     /// The families of types whose applies take turns, with those of `$settings.lock_families`.
     pub lock_families: LockFamilies,

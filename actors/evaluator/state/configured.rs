@@ -2,9 +2,12 @@
 
 use super::{EvalState, PublishedValue};
 use crate::graph::skipped::Arguments;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::schema::{Nesting, ObjectSchema};
 use pravo_model::{Data, Mode, Record, hash};
 use pravo_plan::propose::proposed_new;
+use pravo_spec::terraform::Provisioned;
+use std::sync::Arc;
 
 /// The configuration of a resource in one commit.
 pub(crate) struct ConfiguredResource {
@@ -44,6 +47,7 @@ impl EvalState {
         let facts = (hash.as_ref().ok_or(&config), has_destroy_commands);
         let digest = hash::sha256_hex(format!("{facts:?}").as_bytes());
 
+        let ignored = node.ignored.clone();
         let block = node.typed.schema.block.object_schema();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
             && matches!(self.recorded(index), Ok(Some(object)) if shows(block, &config, &object));
@@ -51,6 +55,7 @@ impl EvalState {
             arguments: Arguments {
                 digest: digest.as_str().into(),
                 values: config,
+                ignored,
             },
             hash,
             has_destroy_commands,
@@ -64,6 +69,28 @@ impl EvalState {
             self.show_edit(index, &configured.arguments.values);
         }
         Some(configured)
+    }
+
+    /// Returns true if this text may run a provisioner before it destroys the object of a record.
+    pub(crate) fn may_run_destroy_command(&mut self, record: &Record) -> bool {
+        let graph = Arc::clone(&self.graph);
+        let typed = graph.type_of(record);
+        let Some(typed) = typed.filter(|_| graph.undeclared.may_have_commands(&record.addr)) else {
+            return false;
+        };
+
+        let object = typed.object(record).unwrap_or(Data::Unknown);
+        let subject = Provisioned {
+            module: record.extras.destroy_commands.as_deref(),
+            when: ProvisionerPhase::Destroy,
+            address: &record.addr,
+            type_name: &record.origin.type_name,
+            block: &typed.block,
+            object: &object,
+            sensitive: &[],
+        };
+        let commands = self.spec.language().and_then(|it| it.commands(subject));
+        !record.tainted && !commands.is_ok_and(|it| it.is_empty())
     }
 
     /// Lets the dependents of a node see its edited arguments. An edited data source has no answer.

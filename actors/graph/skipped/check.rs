@@ -1,7 +1,8 @@
 //! Proves that each change of a plan is what a queue would do after the skipped commits.
 //!
-//! An update needs no proof. A create is safe if no commit imports its object. A destroy or a
-//! forget is safe if every commit was evaluated, and none of them edits or keeps the object.
+//! An update is safe unless the plan ignores what a commit has edited. A create is safe if no
+//! commit imports its object. A destroy or a forget is safe if every commit was evaluated, and
+//! none of them edits or keeps the object.
 
 use super::record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
 use super::{HistoryGap, ReplayPath, SkippedEffects};
@@ -10,6 +11,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::{JobOrder, job_order_error};
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
@@ -111,7 +113,13 @@ impl Check<'_> {
         let mut found = Vec::new();
         for (home, paths) in &skipped.paths {
             let to_path = paths.iter().find_map(|it| self.objection_to_path(home, it));
-            found.extend(to_path.or_else(|| self.objection_to_loss(home)));
+            let to_loss = || self.objection_to_loss(home);
+            let to_edit = || {
+                paths
+                    .iter()
+                    .find_map(|it| self.objection_to_ignored_edit(home, it))
+            };
+            found.extend(to_path.or_else(to_loss).or_else(to_edit));
         }
 
         found.extend(
@@ -250,9 +258,42 @@ impl Check<'_> {
                     ReplayConflict::Unprotected { commit } => {
                         Some((commit, "lifts the protection of"))
                     }
-                    ReplayConflict::Unread(_) => None,
+                    ReplayConflict::DestroyCommand { commit } if !runs_destroy_command(change) => {
+                        Some((commit, "runs a provisioner before the destroy of"))
+                    }
+                    ReplayConflict::DestroyCommand { .. } | ReplayConflict::Unread(_) => None,
                 })?;
         Some(self.objection(commit, verb, home))
+    }
+
+    /// Reports a conflict if a skipped commit edits an argument that this job's commit ignores. No
+    /// later plan would make up for that.
+    fn objection_to_ignored_edit(&self, home: &Address, path: &ReplayPath) -> Option<Diagnostic> {
+        let node = &self.graph.nodes[self.graph.index(&path.end.address)?];
+        let change = self.changes.get(home);
+        if change.is_some_and(|it| matches!(it.action, Action::Create | Action::Replace)) {
+            return None;
+        }
+
+        let applied = path.replayed_record.applied.as_ref();
+        let is_lost = |edit: &Arguments| {
+            let mut ignored = node.ignored.to_vec();
+            ignored.retain(|it| !edit.ignored.iter().any(|outer| it.0.starts_with(&outer.0)));
+            let undone =
+                |it: &Arguments| put_back(&node.typed.block, &it.values, &edit.values, &ignored);
+            !ignored.is_empty() && applied.is_none_or(|it| undone(it) != edit.values)
+        };
+
+        let mut conflicts = path.replayed_record.conflicts.iter().rev();
+        let commit = conflicts.find_map(|conflict| match conflict {
+            ReplayConflict::Edit { commit, arguments } if is_lost(arguments) => Some(commit),
+            _ => None,
+        })?;
+        let deed = format!(
+            "edits an argument of {} that this commit ignores",
+            self.graph.spell(home)
+        );
+        Some(SkippedEffects::objection(commit, &deed))
     }
 
     /// Reports a conflict if the plan creates what a queue would have imported.
@@ -347,6 +388,11 @@ fn only_replaces(change: &Change, replayed_record: &ReplayedRecord, edit: &Argum
         );
         rest == applied.values && edit.values != applied.values
     })
+}
+
+fn runs_destroy_command(change: &Change) -> bool {
+    let mut commands = change.extras.commands.iter();
+    commands.any(|it| it.when == ProvisionerPhase::Destroy)
 }
 
 fn advice(commit: &str) -> String {

@@ -1,7 +1,7 @@
 //! Describes one record on its way through the skipped commits.
 
 use super::HistoryGap;
-use pravo_model::{Address, Data, Name, Record, RecordedLifecycle};
+use pravo_model::{Address, AttributePath, Data, Name, Record, RecordedLifecycle};
 use pravo_spec::terraform::Fate;
 use pravo_spec::{NodeDecl, Undeclared};
 use std::fmt;
@@ -30,6 +30,8 @@ pub(crate) struct Arguments {
     /// Equal for two commits that configure it alike, whatever its address.
     pub(crate) digest: Name,
     pub(crate) values: Data,
+    /// The paths in its `ignore_changes`.
+    pub(crate) ignored: Box<[AttributePath]>,
 }
 
 impl PartialEq for Arguments {
@@ -85,6 +87,10 @@ pub(crate) enum ReplayConflict {
     },
     /// A commit declares the resource, but its configuration can't be worked out.
     Unknown {
+        commit: Name,
+    },
+    /// A commit runs a provisioner before it destroys the object.
+    DestroyCommand {
         commit: Name,
     },
     /// A commit takes a protection away.

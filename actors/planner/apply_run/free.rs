@@ -10,6 +10,7 @@ use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
+use pravo_plan::coverage::uses::RecordedUses;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};

@@ -19,6 +19,8 @@ pub(super) struct NodeTask {
     /// The actor, between the two parts.
     pub(super) node: Option<Addr<Node>>,
     pub(super) report: Option<StepReport>,
+    /// True once its object is as planned. The destroy of an old one may still follow, and fail.
+    pub(super) has_values: bool,
     /// The value of `ApplyRun::losses` when the job began to create or update its object.
     pub(super) made_at: usize,
     /// The value of `ApplyRun::losses` once its old object was destroyed, or 0 if that was gone.
@@ -34,6 +36,16 @@ impl NodeTask {
     pub(super) fn has_made_object(&self) -> bool {
         let report = self.report.as_ref();
         report.is_some_and(|report| report.added || report.changed)
+    }
+
+    /// Returns true if its object was created, updated, destroyed or forgotten.
+    pub(super) fn has_changed_object(&self) -> bool {
+        let report = self.report.as_ref();
+        self.has_made_object() || report.is_some_and(|it| it.destroyed || it.forgotten)
+    }
+
+    pub(super) fn is_updated_in_place(&self) -> bool {
+        self.report.as_ref().is_some_and(|it| it.changed)
     }
 
     /// Returns true if the first part of a replacement found that nothing is left to do.
@@ -64,6 +76,7 @@ pub(super) fn take_tasks(plan: &mut Plan) -> Vec<NodeTask> {
             address: target.change.address.clone(),
             needs_lock: !target.change.extras.is_carried_answer,
             first_part: target.first_of_two_parts(),
+            has_values: false,
             made_at: 0,
             lost_at: target.change.gone.then_some(0),
             target: Some(target),

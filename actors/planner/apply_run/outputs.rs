@@ -3,17 +3,17 @@
 
 use super::ApplyRun;
 use super::updates::has_other_apply;
-use crate::evaluator::{EvaluateOutputs, FindRewritten};
+use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
+use crate::planner::changed_objects::ChangedObjects;
 use crate::planner::gather::recorded_outputs;
 use crate::run::RunError;
 use pravo_model::{Address, Diagnostic, Event, Mode, Output, OutputEdits, Outputs, json};
 use pravo_plan::OutputValue;
 use pravo_spec::OutputDecl;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 impl ApplyRun<'_> {
-    /// Records the outputs that the plan changes. One whose inputs are not all applied keeps its
-    /// value.
+    /// Records the outputs that the plan changes, as far as this apply has come.
     pub(super) async fn outputs(&self) -> Result<Outputs, RunError> {
         let changes = if self.plan.is_destroy() {
             self.destroyed()
@@ -105,48 +105,92 @@ impl ApplyRun<'_> {
         if self.plan.outputs.to_write().next().is_none() {
             return Ok(changes);
         }
-        let held = self.held(&self.overtaken().await?);
+        let readiness = self.readiness().await?;
         let recorded = self.context.locker.state().outputs().await?;
         let recorded = recorded_outputs(recorded.as_ref())?;
         self.context.nodes.ephemerals.provide_for_outputs().await?;
         let asked = self.context.evaluator.ask(EvaluateOutputs(recorded)).await;
         let mut values = asked.map_err(|_| RunError::failed("the evaluator ended"))?;
-        for name in self
-            .plan
-            .outputs
-            .to_write()
-            .filter(|name| !held.contains(*name))
-        {
-            match values.remove(name) {
-                None if self.later.is_empty() => changes.removed.push(name.clone()),
-                None => {}
-                Some(Ok(value)) if value.value.is_wholly_known() => {
+        for name in self.plan.outputs.to_write() {
+            let readiness = readiness.get(name.as_str()).copied();
+            match (values.remove(name), readiness) {
+                (_, Some(Readiness::Waits)) => {}
+                (None, _) if self.later.is_empty() => changes.removed.push(name.clone()),
+                (Some(Ok(value)), _) if value.value.is_wholly_known() => {
                     changes.set.insert(name.clone(), recordable(name, &value)?);
                 }
-                // It is still unknown although all its inputs are applied, so it keeps its old
-                // value.
-                Some(Ok(_)) => {}
-                Some(Err(errors)) => return Err(errors.into()),
+                (Some(Err(errors)), None | Some(Readiness::Final)) => return Err(errors.into()),
+                // It keeps its old value.
+                _ => {}
             }
         }
         Ok(changes)
     }
 
-    /// Returns the outputs that read something this apply did not finish, or an `overtaken` node.
-    fn held(&self, overtaken: &[Address]) -> HashSet<String> {
+    /// Says for each declared output if this apply writes it. Afterwards the evaluator shows each
+    /// node that was not applied as it is recorded.
+    async fn readiness(&self) -> Result<HashMap<&str, Readiness>, RunError> {
         let graph = &self.context.graph;
-        let indexes = self
-            .unapplied()
-            .chain(overtaken)
-            .filter_map(|address| graph.index(address));
-        let reached = graph.graph.reachable(indexes);
-        let is_open = |address: &Address| graph.index(address).is_some_and(|index| reached[index]);
-        let outputs = graph.outputs.iter();
-        let held = outputs.filter(|output| output.dependencies.iter().any(is_open));
-        let held = held.map(|output| output.address.to_string());
-        held.chain(graph.undecided.outputs.iter().cloned())
-            .collect()
+        let failed = self
+            .tasks
+            .iter()
+            .filter(|it| !it.is_done() && !it.has_values);
+        let unapplied = failed.clone().map(|it| &it.address).chain(&self.later);
+        let unapplied = Vec::from_iter(unapplied.filter_map(|it| graph.index(it)));
+        let is_behind = graph.graph.reachable(unapplied.iter().copied());
+
+        let overtaken = self.overtaken().await?;
+        let mut has_no_value = graph
+            .graph
+            .reachable(overtaken.iter().filter_map(|it| graph.index(it)));
+        let lost = failed.filter(|it| it.lost_at.is_some());
+        let mut missing = Vec::from_iter(lost.filter_map(|it| graph.index(&it.address)));
+        if !unapplied.is_empty() {
+            missing.extend(
+                self.context
+                    .evaluator
+                    .ask(ShowAsRecorded(unapplied))
+                    .await?,
+            );
+        }
+        missing.into_iter().for_each(|it| has_no_value[it] = true);
+
+        let changed = self.tasks.iter().filter(|it| it.has_changed_object());
+        let changed = changed.map(|it| (&it.address, !it.is_updated_in_place()));
+        let changed = ChangedObjects::new(self.context, changed);
+
+        let mut all = HashMap::new();
+        for output in &graph.outputs {
+            let name = output.address.as_str();
+            let reads = |mask: &[bool]| {
+                let mut inputs = output.dependencies.iter().filter_map(|it| graph.index(it));
+                inputs.any(|index| mask[index])
+            };
+
+            let readiness = if reads(&has_no_value) || graph.undecided.outputs.contains(name) {
+                Readiness::Waits
+            } else if self.later.is_empty() && !reads(&is_behind) {
+                Readiness::Final
+            } else if changed.outdate(output, |it| is_behind[it]).await? {
+                Readiness::ForNow
+            } else {
+                Readiness::Waits
+            };
+            all.insert(name, readiness);
+        }
+        Ok(all)
     }
+}
+
+/// Says if an apply writes an output that its plan changes.
+#[derive(Clone, Copy)]
+enum Readiness {
+    /// All that it reads is applied.
+    Final,
+    /// It reads an object that has changed, so it is written if the other records allow that.
+    ForNow,
+    /// It keeps its value.
+    Waits,
 }
 
 fn recordable(name: &str, value: &OutputValue) -> Result<Output, RunError> {

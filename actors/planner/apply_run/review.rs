@@ -1,15 +1,16 @@
-//! Asks for a second opinion after an apply, and names the work that the apply left behind.
+//! Asks for a second opinion after an apply, and checks the conditions once more.
 
 use super::{ApplyRun, NodeTask, add_error};
+use crate::evaluator::Restore;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{PublishedValue, ResultsToVerify, VerifyMismatch};
-use crate::evaluator::{FindReconfigured, Restore};
 use crate::node::recheck::look_up_again;
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, ErrorKind, RunError};
 use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use pravo_plan::coverage::{Coverage, Outside};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 impl ApplyRun<'_> {
@@ -74,9 +75,9 @@ impl ApplyRun<'_> {
     }
 
     /// Compares the state after a successful apply with a plain evaluation. A difference is an
-    /// error. It warns of what waits for the next apply.
-    pub(super) async fn review(&self, applied: &mut Applied) {
-        let warnings = self.findings(applied).await.unwrap_or_else(|error| {
+    /// error. The nodes that only this apply has brought are added to what is `left`.
+    pub(super) async fn review(&self, applied: &mut Applied, left: &mut Coverage) {
+        let warnings = self.findings(applied, left).await.unwrap_or_else(|error| {
             let text = format!("the result of this apply could not be checked: {error}");
             vec![Diagnostic::warning(text)]
         });
@@ -88,7 +89,11 @@ impl ApplyRun<'_> {
         }
     }
 
-    async fn findings(&self, applied: &mut Applied) -> Result<Vec<Diagnostic>, RunError> {
+    async fn findings(
+        &self,
+        applied: &mut Applied,
+        left: &mut Coverage,
+    ) -> Result<Vec<Diagnostic>, RunError> {
         let graph = &self.context.graph;
         let changed = self.tasks.iter().map(|task| &task.address);
         let reached = graph
@@ -133,71 +138,10 @@ impl ApplyRun<'_> {
             diagnostic.detail = self.context.evaluator.mask(&lines.join("\n")).await;
             add_error(applied, RunError::of(ErrorKind::Failed, diagnostic));
         }
-        let is_whole = self.plan.postponed.left_out.is_empty();
-        let new = opinion.in_open_containers.iter().filter(|_| is_whole);
-        let postponed = self.tasks.iter().filter(|task| !task.is_done());
-        let reconfigured = self.unchecked_resources().await?;
-        let left = self
-            .plan
-            .postponed
-            .held
-            .iter()
-            .chain(new)
-            .chain(&reconfigured);
-        let left = left.chain(postponed.map(|task| &task.address));
-        let left = BTreeSet::from_iter(left);
-        if !left.is_empty() && self.later.is_empty() {
-            let names = self.context.evaluator.mask(&graph.list(left)).await;
-            let advice = if self.plan.postponed.open.is_empty() {
-                format!(
-                    "; the plan could not know them, so run {} again",
-                    graph.command("apply")
-                )
-            } else {
-                String::new()
-            };
-            warnings.push(Diagnostic::warning(format!(
-                "left for the next apply: {names}{advice}"
-            )));
-            applied.left = Some(names);
+        if self.plan.postponed.left_out.is_empty() {
+            left.leave_out(&opinion.in_open_containers, Outside::LaterRound);
         }
         Ok(warnings)
-    }
-
-    /// Returns the resources that the plan could not check, and that may need work now: their
-    /// provider has another configuration, or is configured from a new object. A new cluster is
-    /// empty, even if it has the address of the old one.
-    pub(super) async fn unchecked_resources(&self) -> Result<Vec<Address>, RunError> {
-        let (graph, awaiting) = (&self.context.graph, &self.plan.postponed.awaiting_provider);
-        if awaiting.is_empty() {
-            return Ok(Vec::new());
-        }
-
-        let is_renewed = |task: &&NodeTask| task.lost_at.is_some() && task.has_made_object();
-        let renewed = self.tasks.iter().filter(is_renewed);
-        let renewed =
-            HashSet::<_>::from_iter(renewed.filter_map(|task| graph.index(&task.address)));
-        let mut instances = HashSet::new();
-        for (key, instance) in &graph.instances {
-            let read = instance
-                .dependencies
-                .iter()
-                .filter_map(|it| graph.index(it));
-            if !graph.all_inputs(read).is_disjoint(&renewed) {
-                instances.insert(key.as_str());
-            }
-        }
-        let has_new_server = |address: &Address| {
-            let key = |index: usize| graph.nodes[index].decl.resource_type.provider_key.as_str();
-            graph
-                .index(address)
-                .is_some_and(|it| instances.contains(key(it)))
-        };
-
-        let (mut found, others): (Vec<_>, Vec<_>) =
-            awaiting.iter().cloned().partition(has_new_server);
-        found.extend(self.context.evaluator.ask(FindReconfigured(others)).await?);
-        Ok(found)
     }
 
     /// Returns what this apply claims about the state, for the second opinion to check.

@@ -81,6 +81,7 @@ impl ApplyRun<'_> {
 
             self.announce_end(index, &report);
             if report.is_done() {
+                self.tasks[index].has_values |= matches!(order.steps[step], Step::Make(_));
                 propagation.finish_unchanged(step);
             } else {
                 propagation.finish_failed(step);

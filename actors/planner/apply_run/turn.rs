@@ -215,6 +215,9 @@ pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<()
 
 /// Notes in the mark that this job has applied all of its commit.
 ///
+/// The next job reads no commit before a finished one. So no work may be left, or it would miss the
+/// `moved` and `removed` blocks that belong to that work.
+///
 /// # Errors
 /// Fails if the mark can't be written.
 pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
@@ -230,13 +233,7 @@ async fn note_finished(
     plan: &Plan,
 ) -> Result<(), RunError> {
     let seen = &plan.seen;
-
-    // The next job reads no commit before a finished one. With work left, it would miss the `moved`
-    // and `removed` blocks that belong to that work.
-    let is_complete = seen.is_whole
-        && !plan.is_destroy()
-        && plan.postponed.open.is_empty()
-        && plan.postponed.held.is_empty();
+    let is_complete = seen.is_whole && !plan.is_destroy();
     let is_noted = seen.is_settled && job_order.finish(&seen.newest) == seen.newest;
     if !is_ranked(job_order.holder) || !is_complete || is_noted {
         return Ok(());

@@ -30,14 +30,8 @@ pub(crate) fn declared_change(
         .collect();
     dependents.sort();
 
-    // An old object stays for as long as a record that waits for the next apply may use it.
     let order = order(graph, results, index, entry.action);
-    let has_old_objects = match (entry.action, order) {
-        (Action::Replace, ReplaceOrder::DeleteFirst) => false,
-        (Action::Replace, ReplaceOrder::CreateFirst) => true,
-        _ => record.is_some_and(|record| !record.extras.deposed.is_empty()),
-    };
-    let keeps_deposed = has_old_objects && results.used_by_held.contains(&address);
+    let keeps_deposed = results.keeps_deposed.contains(&address);
 
     let mut reasons = entry.reasons;
     if entry.action == Action::Replace && record.is_some_and(|it| it.tainted) {

@@ -5,12 +5,14 @@ use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::options::Options;
+use crate::planner::changed_objects::ChangedObjects;
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use pravo_model::{Address, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
-use pravo_plan::{OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
+use pravo_plan::saved::Selection;
+use pravo_plan::{Action, OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +37,7 @@ pub(in crate::planner) async fn find(
     let held = if options.destroys() {
         Vec::new()
     } else {
-        hold(graph, results, &mut found.changes)
+        hold(graph, results, options, &mut found.changes)
     };
 
     let outputs = OutputChanges {
@@ -94,11 +96,14 @@ async fn compare(
         declared.contains(name.as_str()) || branch.is_none_or(|it| !it.outputs.contains(name))
     });
 
-    let mut selected = BTreeSet::new();
+    let is_targeted = is_partial && !matches!(options.selection, Selection::All);
+    let changed = is_targeted.then(|| changed_objects(context, results));
+    let mut selected = BTreeMap::new();
     for (index, output) in graph.outputs.iter().enumerate() {
-        let is_selected = match branch {
-            Some(branch) => is_of_branch(output, branch, context, results),
-            None => !reads_left_out(output, results),
+        let is_selected = match (branch, &changed) {
+            (Some(branch), _) => is_of_branch(output, branch, context, results),
+            (None, Some(changed)) => is_of_selection(output, changed, graph, results).await?,
+            (None, None) => !reads_left_out(output, results),
         };
         if !is_selected {
             continue;
@@ -110,7 +115,7 @@ async fn compare(
             .await?;
 
         let name = output.address.as_str();
-        selected.insert(name);
+        selected.insert(name, output);
         if !graph.undecided.outputs.contains(name) {
             wanted.remove(name);
         }
@@ -118,7 +123,14 @@ async fn compare(
 
     let question = EvaluateOutputs(recorded.clone());
     for (name, value) in context.evaluator.ask(question).await? {
-        if selected.contains(name.as_str()) {
+        let Some(output) = selected.get(name.as_str()) else {
+            continue;
+        };
+
+        // The new text of an output need not fit a record that is left out.
+        if value.is_err() && branch.is_none() && reads_left_out(output, results) {
+            wanted.extend(recorded.get(&name).map(|old| (name, old.clone())));
+        } else {
             wanted.insert(name, value?);
         }
     }
@@ -181,6 +193,38 @@ fn is_of_branch(
     }
 }
 
+/// Returns true if a plan with `-target` or `-exclude` writes an output: if it reads only what is
+/// selected, or if it reads a changed object and all else has a record.
+async fn is_of_selection(
+    output: &OutputDecl,
+    changed: &ChangedObjects<'_>,
+    graph: &ResourceGraph,
+    results: &PlanResults,
+) -> Result<bool, RunError> {
+    if !output.dependencies.is_empty() && !reads_left_out(output, results) {
+        return Ok(true);
+    }
+
+    let has_values = |input: &Address| {
+        !results.left_out.contains(input) || results.records.get(input).is_some_and(|it| !it.gone)
+    };
+    let is_left_out = |index: usize| results.left_out.contains(graph.graph.address(index));
+    Ok(output.dependencies.iter().all(has_values) && changed.outdate(output, is_left_out).await?)
+}
+
+fn changed_objects<'a>(context: &'a RunContext, results: &'a PlanResults) -> ChangedObjects<'a> {
+    let declared = results.entries.indexes().filter_map(|index| {
+        let entry = results
+            .entries
+            .get(index)
+            .filter(|it| it.action.is_change())?;
+        let is_lost = entry.action == Action::Replace || entry.gone;
+        Some((context.graph.graph.address(index), is_lost))
+    });
+    let removed = results.gone.keys().map(|it| (it, true));
+    ChangedObjects::new(context, declared.chain(removed))
+}
+
 fn reads_left_out(output: &OutputDecl, results: &PlanResults) -> bool {
     output
         .dependencies
@@ -193,6 +237,7 @@ fn reads_left_out(output: &OutputDecl, results: &PlanResults) -> bool {
 fn hold(
     graph: &ResourceGraph,
     results: &PlanResults,
+    options: &Options,
     outputs: &mut BTreeMap<String, OutputChange>,
 ) -> Vec<Address> {
     let waiting = &graph.undecided.outputs;
@@ -206,8 +251,14 @@ fn hold(
         !(is_deleted && waiting.contains(name))
     });
 
+    let containers = graph.undecided.containers.iter();
+    let unselected = containers.filter(|it| !results.selects(graph, &options.selection, it));
+    let unselected = BTreeSet::from_iter(unselected.flat_map(|it| &it.outputs));
     for output in &graph.outputs {
-        if waiting.contains(output.address.as_str()) && !reads_left_out(output, results) {
+        if waiting.contains(output.address.as_str())
+            && !reads_left_out(output, results)
+            && !unselected.contains(&output.address)
+        {
             held.insert(output.address.clone());
         }
     }

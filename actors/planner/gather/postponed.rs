@@ -3,6 +3,7 @@
 use crate::branch::Foreign;
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
+use crate::graph::undecided::{path_of, prefixes};
 use crate::graph::{ResourceGraph, undecided};
 use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
@@ -11,8 +12,8 @@ use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use pravo_model::Record;
 use pravo_model::{Address, Mode};
-use pravo_plan::DeferredWork;
 use pravo_plan::decide::destroy::DestroyDecision;
+use pravo_plan::{Action, DeferredWork};
 use pravo_spec::OpenContainer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,10 +53,8 @@ pub(super) async fn find(
         split: results.split.iter().cloned().collect(),
         awaiting_provider: match options.goal {
             RunGoal::Match => awaiting_provider(context, results).await?,
-            RunGoal::Drift if graph.conventions.carries_writes => {
-                awaiting_provider(context, results).await?
-            }
-            _ => Vec::new(),
+            RunGoal::Drift => unread(results),
+            RunGoal::Destroy | RunGoal::RefreshOnly => Vec::new(),
         },
         left_out: results.left_out.iter().cloned().collect(),
         waits_for_branches: context.findings.branch.as_ref().is_some_and(|branch| {
@@ -63,6 +62,30 @@ pub(super) async fn find(
             left.any(Foreign::may_be_work)
         }),
     })
+}
+
+/// Returns the resources that a search for drift has not read, sorted. It reads all that it can, so
+/// these wait for their providers. An object that is only forgotten is of no concern.
+fn unread(results: &PlanResults) -> Vec<Address> {
+    let is_unread = |address: &&Address| {
+        let is_forgotten = results
+            .gone
+            .get(*address)
+            .is_some_and(|it| it.action == Action::Forget);
+        !(is_forgotten
+            || results.is_read(address)
+            || results.imported.contains(*address)
+            || results.held.contains(*address))
+    };
+    let resources = results
+        .records
+        .sorted()
+        .filter(|it| it.mode == Mode::Managed);
+    resources
+        .map(|it| &it.addr)
+        .filter(is_unread)
+        .cloned()
+        .collect()
 }
 
 /// Returns the held resources whose objects a later round is known to destroy. One that an open
@@ -97,7 +120,7 @@ fn later_destroys(
 }
 
 /// Returns the undecided parts that may have work for the next plan.
-pub(super) fn open_containers<'a>(
+pub(in crate::planner) fn open_containers<'a>(
     graph: &'a ResourceGraph,
     results: &PlanResults,
     options: &Options,
@@ -106,7 +129,14 @@ pub(super) fn open_containers<'a>(
     if options.destroys() {
         return Vec::new();
     }
-    graph.undecided.with_work(&results.left_out, held)
+
+    // A container that keeps a selected record concerns the plan, even if nobody has named it.
+    let around_held = BTreeSet::from_iter(held.iter().flat_map(|it| prefixes(it.as_str())));
+    let is_selected = |it: &OpenContainer| {
+        results.selects(graph, &options.selection, it)
+            || results.is_decided_by_plan(it) && around_held.contains(path_of(it))
+    };
+    graph.undecided.with_work(is_selected, held)
 }
 
 /// Returns the unchanged resources whose provider is configured from values that only the apply

@@ -3,8 +3,10 @@
 use crate::graph::ResourceGraph;
 use crate::planner::results::PlanResults;
 use crate::record_index::RecordIndex;
+use pravo_model::record::KnownEdges;
 use pravo_model::{Address, Groups};
 use pravo_plan::Change;
+use pravo_plan::coverage::uses::RecordedUses;
 use std::collections::{HashMap, HashSet};
 
 /// A node or record: its index if it is declared, and its address.
@@ -133,4 +135,25 @@ pub(super) fn note_indirect_users(records: &RecordIndex, changes: &mut [Change])
             }
         }
     }
+}
+
+/// Returns the declared dependencies of the objects that are destroyed, and of all that use them.
+pub(super) fn known_edges(
+    graph: &ResourceGraph,
+    records: &RecordIndex,
+    changes: &[Change],
+) -> KnownEdges {
+    let destroying = changes.iter().filter(|change| change.destroys_object());
+    let destroyed = Vec::from_iter(destroying.map(|change| &change.address));
+    if destroyed.is_empty() {
+        return KnownEdges::default();
+    }
+
+    let uses = records.uses();
+    let users = uses.users_of(destroyed).into_iter();
+    KnownEdges(
+        users
+            .map(|it| (it.clone(), graph.dependencies_of(it).to_vec()))
+            .collect(),
+    )
 }

@@ -110,8 +110,10 @@ pub(super) fn count(
     } else {
         graph.nodes.len() + undeclared
     };
-    let is_counted =
-        |address: &&Address| !input.destroys() || results.records.get(address).is_some();
+    let is_counted = |address: &&Address| {
+        results.records.get(address).is_some()
+            || !input.destroys() && graph.index(address).is_some()
+    };
     summary.left_out = results.unselected().filter(is_counted).count();
     let awaiting = work.postponed.awaiting_provider.iter();
     let unplanned = awaiting.filter(|address| !work.expected.expects.contains_key(*address));
@@ -123,6 +125,8 @@ pub(super) fn count(
     summary.skipped = selected.saturating_sub(summary.planned);
 
     let branch = context.findings.branch.as_ref();
+    let is_loop = |address: &&Address| !input.destroys() && !is_counted(address);
+    summary.left_out += results.unselected().filter(is_loop).count();
     summary.left_out += branch.map_or(0, |it| it.values_left_alone().count());
     summary
 }

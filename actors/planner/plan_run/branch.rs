@@ -2,9 +2,8 @@
 
 use super::PlanRun;
 use crate::branch::{Branch, EditScope, Foreign, Scope};
-use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
-use pravo_model::{Address, Mode, Record};
+use pravo_model::Address;
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Plan, Reason};
 use std::collections::BTreeSet;
@@ -38,7 +37,7 @@ impl PlanRun<'_> {
         scope: &EditScope,
     ) -> Result<BTreeSet<Address>, RunError> {
         let is_foreign = |node: &Address| self.results.foreign.contains_key(node);
-        let all = self.needs();
+        let all = self.selector().needs();
         let mut needs = all.clone();
         needs.retain(|node, _| !is_foreign(node));
         needs
@@ -67,8 +66,8 @@ impl PlanRun<'_> {
         Ok(outside.cloned().collect())
     }
 
-    /// Fails if the changes of a branch reach what others have changed, or would undo it.
-    pub(super) async fn check_branch(&self, plan: &Plan) -> Result<(), RunError> {
+    /// Fails if a data source that the branch does not edit has read other files than before.
+    pub(super) fn refuse_other_files(&self, plan: &Plan) -> Result<(), RunError> {
         let Some(branch) = &self.context.findings.branch else {
             return Ok(());
         };
@@ -76,81 +75,13 @@ impl PlanRun<'_> {
             return Ok(());
         };
 
-        let graph = &self.context.graph;
-        let reads_change = |index: usize| {
-            let mut dependencies = graph.nodes[index].dependencies.iter();
-            dependencies.any(|node| plan.expects.contains_key(node))
-        };
-        let mut conflicts = self.reached_foreign(branch, reads_change).await?;
-
-        let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
-        let uses = self.results.records.uses();
-        let users = uses.users_of(destroyed.map(|it| &it.address));
-        let has_record = |node: &&Address| self.results.records.get(node).is_some();
-        let foreign = self.results.foreign.keys().filter(has_record);
-        conflicts.extend(foreign.filter(|node| users.contains(node)));
-
-        if !scope.is_current {
-            conflicts.extend(self.users_since_base(scope, plan));
-        }
-
         // The files of this checkout are then not those from which the answer was recorded.
         let is_reader = |node| branch.may_read_files(node) && !scope.reached.contains(node);
         let differing = plan.changes.iter().filter(|change| {
             change.reasons.contains(&Reason::DataDiffers) && !change.extras.unused
         });
-        conflicts.extend(differing.map(|it| &it.address).filter(|it| is_reader(*it)));
-
-        self.refuse_conflicts(branch, conflicts)
-    }
-
-    /// Returns the resources that have come to use one that a branch removes, since its base. A
-    /// reference in place of an equal literal changes no configuration, so only the edges show it.
-    fn users_since_base(&self, scope: &EditScope, plan: &Plan) -> Vec<&Address> {
-        let removed = plan
-            .changes
-            .iter()
-            .filter(|it| it.removed && it.destroys_object());
-        let removed = Vec::from_iter(removed.map(|it| &it.address));
-        if removed.is_empty() {
-            return Vec::new();
-        }
-
-        let in_base = scope.dependents_in_base(removed.clone());
-        let removed = BTreeSet::from_iter(removed);
-        let is_new_user = |record: &&Record| {
-            record.mode == Mode::Managed
-                && record.dependencies.iter().any(|it| removed.contains(it))
-                && !in_base.contains(&record.addr)
-                && !scope.edited.contains(&record.addr)
-        };
-
-        let records = self
-            .results
-            .records
-            .indexed()
-            .map(|(_, stored)| &stored.value);
-        records.filter(is_new_user).map(|it| &it.addr).collect()
-    }
-
-    /// Returns the nodes of others for which the planned values make a difference. Only those are
-    /// evaluated for whose indexes `reads_change` is true.
-    pub(super) async fn reached_foreign(
-        &self,
-        branch: &Branch,
-        reads_change: impl Fn(usize) -> bool,
-    ) -> Result<BTreeSet<&Address>, RunError> {
-        let graph = &self.context.graph;
-        let readers = self.results.foreign.keys().filter_map(|node| {
-            let index = graph.index(node).filter(|it| reads_change(*it))?;
-            Some((index, node))
-        });
-        let (indexes, nodes): (Vec<_>, Vec<_>) = readers.unzip();
-
-        let planned = self.context.evaluator.ask(Describe(indexes)).await?;
-        let changed = nodes.into_iter().zip(planned);
-        let changed = changed.filter(|(node, it)| !branch.has_digest(node, &it.digest));
-        Ok(changed.map(|(node, _)| node).collect())
+        let readers = differing.map(|it| &it.address).filter(|it| is_reader(*it));
+        self.refuse_conflicts(branch, readers.collect())
     }
 
     /// Fails if there are any nodes that the plan needs and others have changed.

@@ -1,7 +1,6 @@
 //! Compares a plan with the work of other commits, and with the saved plan of its job.
 
-use super::PlanRun;
-use super::others::ConcurrentApplies;
+use super::others::{ConcurrentApplies, OtherJobs};
 use crate::branch::Scope;
 use crate::options::RunGoal;
 use crate::planner::gather::PlannedWork;
@@ -21,12 +20,12 @@ struct Touched<'a> {
     commits: BTreeSet<&'a str>,
 }
 
-impl PlanRun<'_> {
+impl OtherJobs<'_> {
     /// Fails before planning if a newer job has already started.
     pub(super) fn refuse_if_superseded(&self) -> Result<(), RunError> {
         match self.context.job_order() {
             Some(job_order) if !job_order.trunk.allows_older => {
-                job_order.refuse_if_superseded(&self.newest)
+                job_order.refuse_if_superseded(&self.jobs.newest)
             }
             _ => Ok(()),
         }
@@ -74,7 +73,7 @@ impl PlanRun<'_> {
             .and_then(|meta| meta.terraform.as_ref());
         ObservedJobs {
             imported_tfstate: link.map(|link| link.imported_digest().to_owned()),
-            log_start: self.log_start.clone(),
+            log_start: self.jobs.log_start.clone(),
             ..ObservedJobs::default()
         }
     }
@@ -102,7 +101,7 @@ impl PlanRun<'_> {
             return (alone, Vec::new());
         };
 
-        let is_settled = self.is_read_in_order && job_order.is_marked(&self.newest);
+        let is_settled = self.jobs.is_read_in_order && job_order.is_marked(&self.jobs.newest);
         let is_of_job = self.options.purpose.applies()
             || job_order.trunk.is_unattended
             || job_order.has_number();
@@ -120,7 +119,7 @@ impl PlanRun<'_> {
 
         let (undone, warnings) = self.undone_work(job_order, work);
         let seen = ObservedJobs {
-            newest: self.newest.clone(),
+            newest: self.jobs.newest.clone(),
             digest,
             is_settled,
             has_older_applies: running.has_awaited,
@@ -173,7 +172,7 @@ impl PlanRun<'_> {
             None => own.has_changes(),
         };
         if undone.is_none() && has_edits {
-            undone = job_order.behind(&self.newest);
+            undone = job_order.behind(&self.jobs.newest);
         }
 
         if !job_order.refuses_older() {

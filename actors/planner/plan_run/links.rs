@@ -1,8 +1,8 @@
 //! Notes in each change of a plan which other changes cause it.
 
-use super::PlanRun;
 use crate::evaluator::rounds::FindLinks;
 use crate::evaluator::state::{Effect, LinkQuestion, Source};
+use crate::planner::context::RunContext;
 use crate::run::RunError;
 use pravo_model::{Data, Mode};
 use pravo_plan::decide::differing;
@@ -11,54 +11,52 @@ use pravo_plan::{Action, Change, Reason};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
-impl PlanRun<'_> {
-    pub(super) async fn add_links(&self, changes: &mut [Change]) -> Result<(), RunError> {
-        if !changes.iter().any(may_be_effect) {
-            return Ok(());
-        }
-
-        let graph = &self.context.graph;
-        let declared = changes.iter_mut().filter(|it| !it.removed);
-        let mut changes =
-            FxHashMap::from_iter(declared.filter_map(|it| Some((graph.index(&it.address)?, it))));
-
-        let mut question = LinkQuestion::default();
-        let sources = changes
-            .iter()
-            .filter_map(|(index, it)| Some((*index, source(it)?)));
-        question.sources.extend(sources);
-
-        for (&index, change) in changes.iter().filter(|(_, it)| may_be_effect(it)) {
-            let is_changed = |input: &usize| {
-                question.sources.get(input).is_some_and(|source| {
-                    let changed = source.attributes.as_ref();
-                    changed.is_none_or(|it| graph.reads_attributes(index, *input, it))
-                })
-            };
-            let inputs = graph
-                .inputs(index)
-                .filter(|_| change.may_have_other_config());
-            let inputs = Vec::from_iter(inputs.filter(is_changed));
-
-            if !inputs.is_empty() || !change.awaited_changes().is_empty() {
-                question.effects.insert(index, effect(change, inputs));
-            }
-        }
-        if question.effects.is_empty() {
-            return Ok(());
-        }
-
-        for found in self.context.evaluator.ask(FindLinks(question)).await? {
-            if let Some(change) = changes
-                .get_mut(&found.index)
-                .filter(|_| !found.links.is_empty())
-            {
-                change.extras.links = found.links;
-                change.extras.is_also_edited = found.is_also_edited;
-            }
-        }
-        Ok(())
+pub(super) async fn add(context: &RunContext, changes: &mut [Change]) -> Result<(), RunError> {
+    if !changes.iter().any(may_be_effect) {
+        return Ok(());
     }
+
+    let graph = &context.graph;
+    let declared = changes.iter_mut().filter(|it| !it.removed);
+    let mut changes =
+        FxHashMap::from_iter(declared.filter_map(|it| Some((graph.index(&it.address)?, it))));
+
+    let mut question = LinkQuestion::default();
+    let sources = changes
+        .iter()
+        .filter_map(|(index, it)| Some((*index, source(it)?)));
+    question.sources.extend(sources);
+
+    for (&index, change) in changes.iter().filter(|(_, it)| may_be_effect(it)) {
+        let is_changed = |input: &usize| {
+            question.sources.get(input).is_some_and(|source| {
+                let changed = source.attributes.as_ref();
+                changed.is_none_or(|it| graph.reads_attributes(index, *input, it))
+            })
+        };
+        let inputs = graph
+            .inputs(index)
+            .filter(|_| change.may_have_other_config());
+        let inputs = Vec::from_iter(inputs.filter(is_changed));
+
+        if !inputs.is_empty() || !change.awaited_changes().is_empty() {
+            question.effects.insert(index, effect(change, inputs));
+        }
+    }
+    if question.effects.is_empty() {
+        return Ok(());
+    }
+
+    for found in context.evaluator.ask(FindLinks(question)).await? {
+        if let Some(change) = changes
+            .get_mut(&found.index)
+            .filter(|_| !found.links.is_empty())
+        {
+            change.extras.links = found.links;
+            change.extras.is_also_edited = found.is_also_edited;
+        }
+    }
+    Ok(())
 }
 
 /// A new block is a cause of its own, whatever it reads.

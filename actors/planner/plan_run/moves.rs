@@ -82,7 +82,7 @@ impl PlanRun<'_> {
 
         // An older job would go on to record edges to the old addresses. A plan of the whole root
         // is made again after that job, so until then its moves can stay in memory.
-        let older = self.awaited_applies();
+        let older = self.other_jobs().awaited_applies();
         let is_whole = matches!(self.options.selection, Selection::All)
             && self.context.findings.branch.is_none();
         if let Some(older) = older

@@ -1,21 +1,39 @@
 //! Keeps a plan from skipping the nodes that other applies are working on.
 
-use super::PlanRun;
-use crate::node::plan::Entry;
-use crate::options::RunGoal;
+use crate::options::{Options, RunGoal};
+use crate::planner::context::RunContext;
 use crate::planner::gather::PlannedWork;
 use crate::planner::others::{self, MAX_NAMED};
+use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use crate::trunk::JobOrder;
-use pravo_model::Address;
-use pravo_model::transaction::ForcedChanges;
-use pravo_plan::saved::{closure, reversed};
-use pravo_plan::{Action, Plan, Reason};
+use pravo_model::{Address, NewestJobMark};
+use pravo_plan::Plan;
 use pravo_store::RunningApply;
-use std::collections::BTreeSet;
 
 /// The maximum number of applies that get a warning of their own.
 const MAX_WARNINGS: usize = 3;
+
+/// The other jobs as they were when a plan read the state.
+pub(super) struct JobsAtStart {
+    /// The applies that held locks.
+    pub(super) running: Vec<RunningApply>,
+    /// The place in the log from which on applies may change what the plan reads.
+    pub(super) log_start: Option<String>,
+    /// The mark of the newest job.
+    pub(super) newest: NewestJobMark,
+    /// True if the mark was read before the locks, and those before the records.
+    pub(super) is_read_in_order: bool,
+}
+
+/// Compares a plan with other jobs: here with those that are running, and in `commits.rs` with
+/// those that have ended.
+pub(super) struct OtherJobs<'a> {
+    pub(super) context: &'a RunContext,
+    pub(super) options: &'a Options,
+    pub(super) results: &'a PlanResults,
+    pub(super) jobs: &'a JobsAtStart,
+}
 
 /// The running applies that concern a plan.
 #[derive(Default)]
@@ -29,69 +47,12 @@ pub(super) struct ConcurrentApplies {
     rest: Vec<RunningApply>,
 }
 
-impl PlanRun<'_> {
-    /// Leaves out the resources that lack an object only because another apply is halfway through
-    /// a `-replace`, with all that depends on them.
-    pub(super) async fn leave_renewals(&mut self) -> Result<(), RunError> {
-        for apply in self.running.clone() {
-            let is_missing = |node: &&Address| {
-                let entry = self.entry_of(node);
-                entry.is_some_and(|it| it.action == Action::Create)
-            };
-            let missing = BTreeSet::from_iter(apply.nodes.iter().filter(is_missing));
-            if missing.is_empty() {
-                continue;
-            }
-            let Some(forced_changes) = self.context.locker.renewal_of(&apply).await? else {
-                continue;
-            };
-
-            let needed_by = reversed(&self.needs());
-            let mut below = closure(missing, &needed_by);
-            below.retain(|node| !node.is_group());
-            if !self.has_own_work(&below, &forced_changes) {
-                let graph = &self.context.graph;
-                let indexes = Vec::from_iter(below.iter().filter_map(|node| graph.index(node)));
-                self.results.forget(graph, &indexes);
-                self.results.left_out.extend(below.into_iter().cloned());
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns true if this plan may change these nodes beyond what the running `-replace` does.
-    fn has_own_work(&self, nodes: &BTreeSet<&Address>, forced_changes: &ForcedChanges) -> bool {
-        let graph = &self.context.graph;
-        let is_own = |node: &&Address| {
-            let Some(entry) = self.entry_of(node) else {
-                return graph.index(node).is_none() && !self.results.left_out.contains(*node);
-            };
-            let hash = entry.planned_state.config_hash.as_deref();
-            let is_edited = forced_changes
-                .replaced
-                .get(*node)
-                .is_some_and(|it| hash != Some(it));
-            let is_requested = self.requests.get(*node);
-            let is_requested =
-                is_requested.is_some_and(|it| it.contains(&Reason::ReplacementRequested));
-            is_edited || is_requested || !forced_changes.covers(node, &graph.fingerprint)
-        };
-
-        let mut read = graph.outputs.iter().flat_map(|it| it.dependencies.iter());
-        let may_hide_output =
-            forced_changes.fingerprint != graph.fingerprint && read.any(|it| nodes.contains(it));
-        may_hide_output || nodes.iter().any(is_own)
-    }
-
-    fn entry_of(&self, node: &Address) -> Option<&Entry> {
-        self.results.entries.get(self.context.graph.index(node)?)
-    }
-
+impl OtherJobs<'_> {
     /// Returns the running applies of older jobs, if this job plans again after them.
     pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
         match self.context.job_order() {
             Some(job_order) if job_order.applies_in_parts(self.options.lock_timeout) => {
-                job_order.split_older(self.running.clone()).0
+                job_order.split_older(self.jobs.running.clone()).0
             }
             _ => Vec::new(),
         }
@@ -121,7 +82,7 @@ impl PlanRun<'_> {
             return ConcurrentApplies::default();
         }
 
-        let mut all = self.running.clone();
+        let mut all = self.jobs.running.clone();
         if !is_whole {
             others::keep_selected(
                 &self.context.graph,

@@ -32,9 +32,12 @@ pub(in crate::planner) async fn find_drift(
         Some(limit) => run.logged_refresh_expired(limit).await,
         None => run.logged_plan().await.map(|plan| {
             let report = DriftReport::of(&plan);
+            let is_unread = |address: &&Address| {
+                let record = run.results.records.get(address);
+                record.is_some_and(|it| it.mode == Mode::Managed) && !run.results.is_read(address)
+            };
+            unread.extend(plan.coverage(&[]).put_off().filter(is_unread).cloned());
             planned = plan.changes;
-            unread.extend(plan.postponed.awaiting_provider);
-            unread.extend(run.unread_waiting_records());
             (report, plan.warnings)
         }),
     };
@@ -86,21 +89,6 @@ pub(in crate::planner) async fn find_drift(
 }
 
 impl PlanRun<'_> {
-    /// Returns the recorded resources that a plan has not read, because it leaves them to the next.
-    fn unread_waiting_records(&self) -> impl Iterator<Item = Address> {
-        let results = &self.results;
-        let is_unread = |record: &Record| {
-            let waits =
-                results.held.contains(&record.addr) || self.context.graph.undecided.keeps(record);
-            record.mode == Mode::Managed && waits && !results.reads.contains_key(&record.addr)
-        };
-
-        let records = results.records.indexed().map(|(_, stored)| &stored.value);
-        records
-            .filter(move |it| is_unread(it))
-            .map(|it| it.addr.clone())
-    }
-
     /// Returns the difference between a record as this run has found it, and as it has read it.
     /// Drift that an earlier run has recorded shows only in the planned change.
     async fn outside_change(

@@ -50,7 +50,7 @@ impl PlanRun<'_> {
             &self.results,
             &self.options,
             deciding_values,
-            self.seen_alone(),
+            self.other_jobs().seen_alone(),
             0,
         );
         self.add_digests(&mut plan).await?;

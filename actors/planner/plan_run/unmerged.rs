@@ -9,9 +9,10 @@ use crate::branch::{Branch, Foreign, MergedScope};
 use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
+use pravo_plan::Reason;
+use pravo_plan::coverage::{Outside, Verdict};
 use pravo_plan::saved::{Selection, reversed};
-use pravo_plan::{Action, Reason};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 impl PlanRun<'_> {
     /// Leaves out the work of others, all that can't be planned without it, and all that the user
@@ -24,14 +25,16 @@ impl PlanRun<'_> {
         branch: &Branch,
         scope: &MergedScope,
     ) -> Result<(), RunError> {
-        let mut needs = self.needs();
+        let mut needs = self.selector().needs();
         self.add_blocked(branch, &needs);
 
         let foreign = &self.results.foreign;
         for (node, needed) in &mut needs {
             needed.retain(|it| !foreign.contains_key(it) || self.is_blocked_by(node, it));
         }
-        let mut left_out = self.unselected(&needs, |name| !scope.is_value_target(name))?;
+        let mut left_out = self
+            .selector()
+            .unselected(&needs, |name| !scope.is_value_target(name))?;
 
         if matches!(self.options.selection, Selection::Only(_)) {
             let is_selected = |node: &Address| needs.contains_key(node) && !left_out.contains(node);
@@ -110,11 +113,14 @@ impl PlanRun<'_> {
             return Ok(undone);
         }
 
-        let (changes, reached) = self.changes_that_reach_others(branch).await?;
+        let mut ties = self.ties().await?;
+        ties.retain(|it| {
+            it.outside == Outside::OtherBranch && matches!(it.verdict(), Verdict::Wait(_))
+        });
         if matches!(self.options.selection, Selection::Only(_)) {
-            self.refuse_conflicts(branch, reached)?;
+            self.refuse_conflicts(branch, ties.iter().map(|it| &it.other).collect())?;
         }
-        let waiting = BTreeMap::from_iter(changes.into_iter().map(|it| (it, Foreign::WAITS)));
+        let waiting = BTreeMap::from_iter(ties.into_iter().map(|it| (it.changed, Foreign::WAITS)));
         if waiting.is_empty() {
             self.settle_unclear(branch, scope).await?;
         }
@@ -183,57 +189,6 @@ impl PlanRun<'_> {
             .filter(|it| is_needed[*it] && !is_selected);
         found.extend(readers.map(|it| (address(it).clone(), Foreign::FOLLOWS)));
         Ok(found)
-    }
-
-    /// Returns the resources whose changes reach a node that is left out, and those nodes.
-    async fn changes_that_reach_others(
-        &self,
-        branch: &Branch,
-    ) -> Result<(BTreeSet<Address>, BTreeSet<&Address>), RunError> {
-        let (graph, results) = (&self.context.graph, &self.results);
-        let changed =
-            BTreeSet::from_iter(self.changed_resources().map(|it| graph.graph.address(it)));
-        let changed_inputs = |index: usize| {
-            let mut inputs = graph.with_indirect(&graph.nodes[index].dependencies);
-            inputs.retain(|it| changed.contains(it));
-            inputs
-        };
-
-        let reads_change =
-            |index: usize| results.records.at(index).is_some() && !changed_inputs(index).is_empty();
-        let mut reached = self.reached_foreign(branch, reads_change).await?;
-        let inputs = reached
-            .iter()
-            .filter_map(|it| graph.index(it))
-            .flat_map(changed_inputs);
-        let mut changes = BTreeSet::from_iter(inputs.cloned());
-
-        let is_replaced = |index: &usize| {
-            results
-                .entries
-                .get(*index)
-                .is_some_and(|it| it.action == Action::Replace)
-        };
-        let replaced = Vec::from_iter(
-            self.changed_resources()
-                .filter(is_replaced)
-                .map(|it| graph.graph.address(it)),
-        );
-        if !replaced.is_empty() {
-            let uses = results.records.uses();
-            let users = uses.users_of(replaced.iter().copied());
-            let is_user = |node: &&Address| {
-                self.is_resource(node)
-                    && results.records.get(node).is_some()
-                    && users.contains(node)
-            };
-            let users = Vec::from_iter(results.foreign.keys().filter(is_user));
-
-            let used = uses.used_by(users.iter().copied());
-            changes.extend(replaced.into_iter().filter(|it| used.contains(it)).cloned());
-            reached.extend(users);
-        }
-        Ok((changes, reached))
     }
 
     /// Looks again at the resources that were in doubt. With the answers that the data sources of

@@ -11,8 +11,7 @@ use crate::evaluator::rounds::DeferNodes;
 use crate::options::{RunGoal, Waiting};
 use crate::planner::results::WaitingNode;
 use crate::run::RunError;
-use pravo_model::{Address, Mode, Term};
-use std::collections::BTreeSet;
+use pravo_model::{Address, Term};
 
 impl PlanRun<'_> {
     /// Takes back the errors of the resources that may wait, and holds those with their dependents.
@@ -96,32 +95,6 @@ impl PlanRun<'_> {
         let is_behind = graph.needed(changes.iter().flat_map(|it| graph.upstream(*it)).copied());
         let nearest = changes.into_iter().filter(|it| !is_behind[*it]);
         nearest.map(|it| graph.address(it).clone()).collect()
-    }
-
-    /// Holds the removed resources that share a provider instance with a waiting one. A typo in a
-    /// new object must not cost the old one. One that an awaited node makes again has to go first.
-    pub(super) fn hold_predecessors(&mut self, is_awaited: &[bool]) {
-        let graph = &self.context.graph;
-        let waiting = self.results.waiting.keys();
-        let nodes = waiting.filter_map(|it| Some(&graph.nodes[graph.index(it)?]));
-        let keys = BTreeSet::from_iter(nodes.map(|it| &it.decl.resource_type.provider_key));
-        if keys.is_empty() {
-            return;
-        }
-
-        let removed = self.results.records.undeclared().filter(|it| {
-            it.mode == Mode::Managed
-                && keys.contains(&it.origin.provider_key)
-                && !self.results.left_out.contains(&it.addr)
-        });
-        let mut removed = Vec::from_iter(removed.map(|it| &it.value));
-        let renamed = self.namesakes(removed.iter().copied()).into_iter();
-        let renamed = renamed.filter(|(node, _)| is_awaited[*node]);
-        let renamed = BTreeSet::from_iter(renamed.map(|(_, it)| it.old));
-        removed.retain(|it| !renamed.contains(&it.addr));
-
-        let removed = Vec::from_iter(removed.iter().map(|it| it.addr.clone()));
-        self.results.held.extend(removed);
     }
 }
 

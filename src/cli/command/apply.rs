@@ -74,7 +74,7 @@ impl Ending {
         match self {
             Self::Applied(applied) => succeeded(context, &applied, job, timeout),
             Self::AlreadyApplied(applied) => {
-                failure_for_left_work(context, &applied, job).map_or(Ok(Code::Done), Err)
+                failure_for_left_work(&applied).map_or(Ok(Code::Done), Err)
             }
             Self::Reported(code) => Ok(code),
         }
@@ -197,9 +197,6 @@ pub(super) fn prepare(
         Purpose::Confirm
     };
     options.unattended = arguments.auto_approve;
-    options.until_done = context.global.compat_mode == CompatMode::OpenTofu;
-    options.offers_rounds =
-        !arguments.auto_approve && system::stdin_is_terminal() && system::stdout_is_terminal();
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
     Ok(options)
@@ -241,7 +238,7 @@ fn succeeded(
             .wait_for_newer_job(own, timeout, &context.cancel)?;
     }
 
-    if let Some(failure) = failure_for_left_work(context, applied, job) {
+    if let Some(failure) = failure_for_left_work(applied) {
         return Ok(context.reporter.apply_failed(applied, &failure));
     }
 
@@ -249,20 +246,11 @@ fn succeeded(
     Ok(Code::Done)
 }
 
-/// Returns the failure for an apply that has left work. The caller of a numbered job, or of `tofu`,
-/// takes a success to mean that all is done. So does anybody whose resource has not been planned.
-fn failure_for_left_work(context: &Context, applied: &Applied, job: TrunkJob) -> Option<Failure> {
-    let must_be_done = job.is_whole
-        || context.global.compat_mode == CompatMode::OpenTofu
-        || applied.has_waiting_resource;
-    if !must_be_done || !applied.needs_another_apply {
-        return None;
-    }
-
-    let names = applied.left.as_ref().map(|names| format!(": {names}"));
+/// Returns the failure for a saved plan that has left work. Exit code 0 means that all is done.
+fn failure_for_left_work(applied: &Applied) -> Option<Failure> {
     let mut failure = Failure::new(format!(
-        "this plan could not know all the work{}; run {} again",
-        names.unwrap_or_default(),
+        "this plan could not know all the work: {}; run {} again",
+        applied.left.as_ref()?,
         applied.next_command
     ));
     failure.code = Code::Stale;

@@ -37,24 +37,6 @@ pub(super) fn remainder(ui: Ui, applied: &Applied) {
     }
 }
 
-/// Says what another apply would go on with.
-pub(super) fn next_steps(ui: Ui, project: &Project, applied: &Applied) {
-    if applied.needs_another_apply {
-        ui.say("\n");
-        if let Some(names) = &applied.left {
-            ui.say(&format!("Left for the next apply: {names}.\n"));
-        }
-        ui.say(&format!(
-            "What waited for this apply can be planned now: run {} again.\n",
-            applied.next_command
-        ));
-        if applied.saved.is_none() {
-            let setting = project.spelling().syntax.rounds_setting();
-            ui.say(&format!("With {setting}, one apply goes on by itself.\n"));
-        }
-    }
-}
-
 /// Prints the counts of an apply that has failed.
 pub(super) fn failure(ui: Ui, applied: &Applied) {
     let mut line = format!(

@@ -111,7 +111,6 @@ impl Reporter for JsonReporter {
         self.emit(events::of_applied(applied));
         self.emit(applied.superseded.as_deref().map(events::superseded));
         applied::completion(self.ui, project, applied);
-        applied::next_steps(self.ui, project, applied);
         Ok(())
     }
 

@@ -152,7 +152,6 @@ impl Reporter for OpenTofu {
                 outputs.text(self.shows_secrets)
             ));
         }
-        applied::next_steps(self.ui, project, applied);
         Ok(())
     }
 

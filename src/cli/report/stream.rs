@@ -149,7 +149,6 @@ impl Reporter for StreamReporter {
         let outputs = TypedOutputs::applied(project, applied, false);
         self.emit("info", messages::of_outputs(outputs.without_secrets()));
         applied::remainder(self.ui, applied);
-        applied::next_steps(self.ui, project, applied);
         Ok(())
     }
 

@@ -61,7 +61,6 @@ impl Reporter for TextReporter {
             };
             self.ui.result(&format!("\nOutputs:\n\n{outputs}"));
         }
-        applied::next_steps(self.ui, project, applied);
         Ok(())
     }
 

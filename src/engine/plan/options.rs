@@ -65,16 +65,6 @@ pub struct PlanOptions {
     ///
     /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
     pub unattended: bool,
-    /// If true, an unattended [`Project::plan_and_apply`] plans and applies again while an apply
-    /// leaves work, and fails if that does not end. A `sequence` implies this.
-    ///
-    /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
-    pub until_done: bool,
-    /// If true, [`Project::plan_and_apply`] asks for the approval of a further round whenever an
-    /// apply leaves work, as `pravo apply` does in a terminal.
-    ///
-    /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
-    pub offers_rounds: bool,
     /// If true, a new resource that its provider can't plan yet fails the plan, as in OpenTofu,
     /// unless the root sets `rounds`. Otherwise it waits for the next round.
     pub refuses_waiting: bool,
@@ -110,8 +100,6 @@ impl Default for PlanOptions {
             allow_older: false,
             allow_skipped: false,
             unattended: false,
-            until_done: false,
-            offers_rounds: false,
             refuses_waiting: false,
             read_only: false,
             cancel: CancelToken::default(),
@@ -176,15 +164,9 @@ impl PlanOptions {
         self.sequence.is_some() && !self.allow_skipped
     }
 
-    /// Returns true if the command makes further rounds for the work that an apply leaves.
-    pub(super) fn leaves_no_work(&self) -> bool {
-        let is_whole = matches!(self.selection, Selection::All) && !self.destroy;
-        self.unattended && (self.until_done || self.sequence.is_some() && is_whole)
-    }
-
     /// Returns true if another plan may follow any apply, even that of a plan which leaves no work.
     pub(super) fn may_have_rounds(&self) -> bool {
-        self.leaves_no_work() || self.unattended && !self.lock_timeout.is_zero()
+        self.unattended && (self.sequence.is_some() || !self.lock_timeout.is_zero())
     }
 
     /// Returns the purpose, as far as `read_only` allows it.

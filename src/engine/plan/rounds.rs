@@ -71,23 +71,17 @@ pub(super) enum NextRound {
     Nothing,
     /// Another plan, because other jobs have been running.
     PlanAfterWait,
-    /// Another plan for the parts that this one could not know.
-    PlanOfRest {
-        /// The names of those parts.
-        rest: String,
-        /// True if the command has to make that plan. Otherwise it may leave it to the next one.
-        is_due: bool,
-    },
+    /// Another plan for these parts, which this one could not know.
+    PlanOfRest(String),
 }
 
 impl Project {
     /// Plans and applies, as `pravo apply` does. Returns `None` if `approve` declines the plan.
     ///
     /// If another apply gets ahead of this one within [`PlanOptions::lock_timeout`], a new plan is
-    /// made, and `approve` is asked again. So it is for each further round: for a resource
-    /// that has waited, with the root's setting `rounds`, with [`PlanOptions::until_done`] and with
-    /// [`PlanOptions::offers_rounds`]. To decline one of those is an error. Set [`Purpose::Apply`]
-    /// if it answers at once, and [`PlanOptions::unattended`] if no person does.
+    /// made, and `approve` is asked again. So it is for each further round until no work is left,
+    /// and to decline one of those is an error. Set [`Purpose::Apply`] if it answers at once, and
+    /// [`PlanOptions::unattended`] if no person does.
     ///
     /// [`Purpose::Apply`]: super::Purpose::Apply
     ///
@@ -168,18 +162,15 @@ impl Project {
 
             match round.next {
                 NextRound::PlanAfterWait => {}
-                NextRound::PlanOfRest { rest, is_due } if is_due || options.offers_rounds => {
+                NextRound::PlanOfRest(rest) => {
                     rounds += 1;
-                    match (has_worked && rounds < MAX_ROUNDS, is_due) {
-                        (true, _) => announcement = Some(Event::NextRound { number: rounds + 1 }),
-                        (false, false) => return Ok(Some(total)),
-                        (false, true) => {
-                            let error = unfinished(&rest, &Context::begin(self).command_hints());
-                            return total.followed_by(Err(error)).map(Some);
-                        }
+                    if !has_worked || rounds == MAX_ROUNDS {
+                        let error = unfinished(&rest, &Context::begin(self).command_hints());
+                        return total.followed_by(Err(error)).map(Some);
                     }
+                    announcement = Some(Event::NextRound { number: rounds + 1 });
                 }
-                NextRound::PlanOfRest { .. } | NextRound::Nothing => return Ok(Some(total)),
+                NextRound::Nothing => return Ok(Some(total)),
             }
 
             if total.transaction.is_some() && options.cancel.is_cancelled() {

@@ -258,7 +258,6 @@ impl Applier<'_> {
 
         let options = PlanOptions {
             purpose: Purpose::Apply,
-            until_done: true,
             ..roots.plan_options(index, options)
         };
         let mut earlier = self.progress(index).earlier.clone();

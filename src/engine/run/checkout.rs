@@ -1,15 +1,15 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
 use super::pending::PendingRun;
-use pravo_model::record::new_user_text;
-
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::link::take_over::sync_of;
 use crate::providers::{installer, sources};
 use pravo_actors::{PluginInfo, RunError};
+use pravo_model::record::{KnownEdges, new_user_text};
 use pravo_plan::Plan;
+use pravo_plan::coverage::new_users;
 use pravo_plan::saved::{PlanInputs, TargetRoot};
 use pravo_plan::stale::expected;
 use pravo_spec::{CachedConfig, Specified};
@@ -59,7 +59,13 @@ impl Checkout {
     }
 
     /// Compares a saved plan with the checkout and the state, as its apply would.
-    pub(crate) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
+    pub(crate) fn differences(
+        &self,
+        plan: &Plan,
+        known_edges: &KnownEdges,
+        state: &State,
+        records: &Records,
+    ) -> Vec<String> {
         let records = &mut records.clone();
         moves::as_expected(records, &expected(plan));
         moves::as_planned(records, &plan.carried);
@@ -67,7 +73,8 @@ impl Checkout {
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
         let all = records.values().map(|stored| &stored.value);
         let spelling = self.specification.declarations().spelling();
-        for (used, by) in plan.expectations().new_users(all) {
+        let has_edge = |node: &_, dependency: &_| known_edges.may_have(node, dependency);
+        for (used, by) in new_users(&plan.expectations(), all, has_edge) {
             reasons.push(new_user_text(&used, &by, &spelling));
         }
         reasons

@@ -120,7 +120,6 @@ fn close(context: &Context, id: &str, request: &Request, part: Applied) -> Resul
             policies: closing.policies,
             is_destroy: closing.is_destroy,
             needs_another_apply: closing.needs_another_apply,
-            has_waiting_resource: closing.has_waiting_resource,
             left: closing.left,
             ..part
         }),

@@ -217,7 +217,14 @@ impl<'a> Reviewer<'a> {
             approvals_needed: demand,
         };
         if let Some(checkout) = &self.checkout {
-            review.differences = Some(checkout.differences(rest, self.store.state(), self.records));
+            let edges = review
+                .summary
+                .details
+                .clone()
+                .unwrap_or_default()
+                .known_edges;
+            let state = self.store.state();
+            review.differences = Some(checkout.differences(rest, &edges, state, self.records));
         }
         verdict.warnings
     }

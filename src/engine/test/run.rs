@@ -189,15 +189,12 @@ impl Attempt<'_> {
             note_apply(state)?;
         }
 
-        // A loop outside of the targets stays undecided.
-        let is_partial = !step.options.targets.is_empty();
-        let has_open_parts = !plan.postponed.open.is_empty() && (plan.has_changes() || !is_partial);
         let changes = plan.changes.clone();
         let applied = run.apply_at_once(plan)?;
         Arc::make_mut(&mut self.earlier).add(&changes, &applied);
         match applied.error {
             Some(error) => Err(error.into()),
-            None => Ok(applied.left.is_none() && !has_open_parts),
+            None => Ok(applied.left.is_none()),
         }
     }
 }

@@ -40,6 +40,28 @@ pub struct ExpectedDetails {
     pub destroys: BTreeMap<Address, ExpectedDestroy>,
     /// The nodes whose recorded edges the plan does not bring up to date.
     pub unplanned: BTreeSet<Address>,
+    /// The edges of its text around the objects that it destroys, for a reader without that text.
+    #[serde(skip_serializing_if = "KnownEdges::is_empty")]
+    pub known_edges: KnownEdges,
+}
+
+/// The declared dependencies of the objects that a plan destroys, and of all that use them.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct KnownEdges(pub BTreeMap<Address, Vec<Address>>);
+
+impl KnownEdges {
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns false if the text lacks an edge that may lead to one of those objects.
+    pub fn may_have(&self, node: &Address, dependency: &Address) -> bool {
+        match self.0.get(node) {
+            Some(declared) => declared.binary_search(dependency).is_ok(),
+            None if dependency.is_group() => self.is_empty(),
+            None => !self.0.contains_key(dependency),
+        }
+    }
 }
 
 /// An object that a plan deletes or replaces.
@@ -85,7 +107,7 @@ impl StaleRecord {
     }
 }
 
-/// Returns the reason why a plan is stale for an entry of [`Expectations::new_users`].
+/// Returns the reason why a plan is stale if an object that it destroys has a new user.
 pub fn new_user_text(used: &Address, by: &Address, spelling: &Spelling) -> String {
     format!(
         "{} has come to depend on {}",
@@ -157,33 +179,6 @@ impl Expectations {
                 .filter(|it| !self.fits(it, expected) && self.is_updated_in_place(it, expected))
         };
         self.reads.iter().filter_map(updated).collect()
-    }
-
-    /// Finds records that have come to use an object that the plan destroys. Returns one for each
-    /// such object, by its address.
-    pub fn new_users<'a>(
-        &self,
-        records: impl Iterator<Item = &'a Record>,
-    ) -> BTreeMap<Address, Address> {
-        let mut found = BTreeMap::new();
-        for record in records.filter(|it| !self.changes.contains_key(&it.addr)) {
-            // The users of a delete are the recorded ones. Those of a replacement are the declared
-            // ones, which leaves out records whose edges lag behind.
-            let may_lag =
-                record.mode == Mode::Data || self.details.unplanned.contains(&record.addr);
-            let is_new_to = |it: &ExpectedDestroy| {
-                !(it.users.contains(&record.addr) || may_lag && it.is_replaced)
-            };
-
-            for used in record.used() {
-                if self.details.destroys.get(used).is_some_and(is_new_to) {
-                    found
-                        .entry(used.clone())
-                        .or_insert_with(|| record.addr.clone());
-                }
-            }
-        }
-        found
     }
 
     /// Returns true if a record is the one that the plan was made from.

@@ -69,6 +69,7 @@ fn plan() -> Plan {
         seen: Default::default(),
         summary: Summary::default(),
         postponed: Default::default(),
+        known_edges: Default::default(),
         drift: Vec::new(),
         deciding_values: Default::default(),
         warnings: vec![],

@@ -113,11 +113,10 @@ impl Folder {
                 outputs: Vec::new(),
                 position: Some(block.position.clone()),
                 shared: SharedInputs {
-                    ephemerals: block
-                        .ephemerals
-                        .iter()
-                        .map(|it| found.outline.nodes[*it].address.clone())
-                        .collect(),
+                    ephemerals: Some(Vec::from_iter(
+                        (block.ephemerals.iter())
+                            .map(|it| found.outline.nodes[*it].address.clone()),
+                    )),
                     triggers: block.triggers.clone(),
                 },
             }

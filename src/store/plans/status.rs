@@ -6,6 +6,7 @@ use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_model::holder::lease_status;
 use pravo_model::record::{Expectations, StaleRecord, new_user_text};
 use pravo_model::{Address, LeaseStatus, Record, Spelling, Time, TransactionId};
+use pravo_plan::coverage::new_users;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -79,11 +80,11 @@ impl RecordFindings {
         let current = |address: &Address| Some(&records.get(address)?.value);
         let updated = expected.updated_reads(current).into_iter();
 
-        let mut new_users = expected.new_users(records.values().map(|it| &it.value));
-        new_users.retain(|used, _| records.contains_key(used));
+        let all = records.values().map(|it| &it.value);
+        let known = &expected.details.known_edges;
         Self {
             changed: expected.conflicts(current),
-            new_users,
+            new_users: new_users(expected, all, |node, it| known.may_have(node, it)),
             updated: updated.map(|it| it.addr.clone()).collect(),
         }
     }

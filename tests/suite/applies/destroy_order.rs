@@ -69,27 +69,23 @@ fn a_replacement_waits_with_the_record_that_uses_its_object() {
             }}"#
         )
     };
-    for command in ["apply -auto-approve", "apply saved"] {
-        let mut estate = applied(&text(1));
-        estate.apply();
-        estate.forget();
-        estate.rules = json!([{"call": "plan", "replace": ["name"]}]);
-        edit(&estate, &text(2));
-        has(
-            &estate.ends(0, "plan -out saved"),
-            "net has to be replaced, but",
-        );
-        let printed = estate.ends(0, command);
-        assert!(
-            !printed.contains("second opinion") && !printed.contains("another apply"),
-            "{printed}"
-        );
-        assert_eq!(estate.deeds(), ["delete zones1", "create zones2"]);
-        has(&estate.ends(0, "output out"), "net1");
+    let mut estate = applied(&text(1));
+    estate.rules = json!([{"call": "plan", "replace": ["name"]}]);
+    edit(&estate, &text(2));
+    has(
+        &estate.ends(0, "plan -out saved"),
+        "net has to be replaced, but",
+    );
+    let printed = estate.ends(3, "apply saved");
+    assert!(
+        !printed.contains("second opinion") && !printed.contains("another apply"),
+        "{printed}"
+    );
+    assert_eq!(estate.deeds(), ["delete zones1", "create zones2"]);
+    has(&estate.ends(0, "output out"), "net1");
 
-        estate.apply();
-        assert_eq!(estate.deeds()[..2], ["delete in-net1", "delete net1"]);
-    }
+    estate.apply();
+    assert_eq!(estate.deeds()[..2], ["delete in-net1", "delete net1"]);
 }
 
 /// Returns a resource that is replaced with `create_before_destroy` when its name changes.

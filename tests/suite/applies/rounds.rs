@@ -184,19 +184,26 @@ fn any_other_failure_of_a_plan_stands() {
 }
 
 #[test]
-fn the_plan_of_tofu_and_a_further_round_for_a_count_need_the_setting() {
+fn the_plan_of_tofu_needs_the_setting() {
     let estate = folder(OPERATOR);
     let (code, printed) = as_tofu(&estate, &["plan"]);
     assert_eq!(code, Some(1));
     has(&printed, "set rounds = true");
     estate.world.write("pravo.hcl", "rounds = true");
     assert_eq!(as_tofu(&estate, &["plan"]).0, Some(0));
+}
 
-    for (setting, line) in [("", "With rounds = true"), ("rounds = true", "3 added")] {
-        let estate = folder(UNKNOWN_COUNT);
-        estate.world.write("pravo.hcl", setting);
-        has(&estate.ends(0, APPLY), line);
-    }
+#[test]
+fn an_unknown_count_ends_with_0_only_once_its_instances_exist() {
+    has(&folder(UNKNOWN_COUNT).ends(0, APPLY), "3 added");
+
+    let estate = folder(UNKNOWN_COUNT);
+    estate.ends(0, "plan -out saved");
+    has(
+        &estate.ends(3, "apply saved"),
+        "could not know all the work",
+    );
+    has(&estate.ends(3, "apply saved"), "it has left work");
 }
 
 #[test]

@@ -124,10 +124,8 @@ fn the_resources_of_a_provider_that_only_the_apply_configures_are_named() {
         has(&plan, "1 left for the next apply");
         assert!(!plan.contains("unchanged and skipped"), "{plan}");
 
-        let printed = estate.ends(0, "apply p");
-        let left = printed
-            .lines()
-            .find(|it| it.contains("left for the next apply: "));
+        let printed = estate.ends(3, "apply p");
+        let left = printed.lines().find(|it| it.contains("all the work: "));
         has(left.unwrap(), "space");
 
         estate.forget();
@@ -148,7 +146,7 @@ fn nothing_is_left_if_the_apply_configures_the_provider_as_before() {
 
     let printed = estate.ends(0, &format!("{APPLY} -replace=terraform_data.script"));
     has(&printed, "not checked");
-    assert!(!printed.contains("Warning: left for the next"), "{printed}");
+    assert!(!printed.contains("Round 2"), "{printed}");
 }
 
 #[test]

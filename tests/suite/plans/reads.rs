@@ -196,7 +196,8 @@ fn a_provider_configuration_that_only_an_apply_makes_known_is_planned_afterwards
         &estate,
         "endpoint: base.id}\nbase: $test.#Resource.test_thing & {name: \"base\"",
     );
-    estate.apply();
+    estate.ends(0, "plan -out p");
+    estate.ends(3, "apply p");
     estate.rules = json!([{"call": "plan", "name": "x", "set": {"mode": "newer"}}]);
     has(&estate.plan(), "# x (test_thing) will be updated in place");
 }

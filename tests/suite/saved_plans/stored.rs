@@ -251,3 +251,30 @@ fn of_two_applies_at_once_one_does_the_work_or_each_its_part() {
         assert_eq!(estate.json("output o"), 2 * round);
     }
 }
+
+#[test]
+fn the_listing_and_the_apply_agree_on_a_new_indirect_user() {
+    let text = "net: T; subnet: T & {note: net.name}; known: T & {note: subnet.name}";
+    for (edited, wanted, code) in [
+        (
+            format!("{text}; new: T & {{note: subnet.name}}"),
+            "stale",
+            3,
+        ),
+        (
+            text.replace("subnet.name", "subnet.name, size: 2"),
+            "pending",
+            0,
+        ),
+        (format!("{text}; new: T"), "pending", 0),
+    ] {
+        let estate = applied(text);
+        let id = store(&estate, "-replace net");
+        edit(&estate, &edited);
+        estate.apply();
+
+        edit(&estate, text);
+        assert_eq!(status(&estate, &id), wanted, "{edited}");
+        estate.ends(code, &format!("apply {id}"));
+    }
+}

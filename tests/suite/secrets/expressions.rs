@@ -174,7 +174,7 @@ fn a_loop_over_a_secret_names_no_resource() {
         b: #T & {name: "b"}
         made: {for p in strings.Split(a.$state.token, "-") {(p): #T & {name: "n"}}}"#;
     declare(&estate, SENSITIVE, text);
-    let first = run(&estate, SECRETS[1], 0, "apply -auto-approve");
+    let first = run(&estate, SECRETS[1], 6, "apply -auto-approve");
     let second = run(&estate, SECRETS[1], 6, "plan");
     has(&second, "a label is made from a.token");
     assert!(

@@ -60,19 +60,15 @@ pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
     let parts = (
         language,
         any::<bool>(),
-        prop::bool::weighted(0.1),
         vec(block, 1..BLOCKS + 1),
         vec(step(taste, edits), 1..10),
     );
-    parts.prop_map(
-        |(language, has_module, lacks_rounds, blocks, steps)| Story {
-            language,
-            has_module,
-            lacks_rounds,
-            blocks,
-            steps,
-        },
-    )
+    parts.prop_map(|(language, has_module, blocks, steps)| Story {
+        language,
+        has_module,
+        blocks,
+        steps,
+    })
 }
 
 fn block(

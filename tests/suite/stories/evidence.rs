@@ -43,6 +43,8 @@ pub(super) struct History {
     pub(super) has_drift: bool,
     /// True if a plan was saved, and somebody else has changed an object since.
     pub(super) is_overtaken: bool,
+    /// The number of saved plans of the present step that have left work.
+    pub(super) saved_rounds: usize,
 }
 
 /// All that is known of one command of a story.

@@ -6,7 +6,7 @@ use super::evidence::{Evidence, Role};
 use super::refusals;
 use super::root::{Resource, Slot};
 use super::script::{Command, Language, Lifecycle, Route, Selection, Shape, Via};
-use crate::support::judge::{Invariant, Object, Verb, Violation, violations};
+use crate::support::judge::{Invariant, Object, Verb, Violation, outdated_output, violations};
 use std::collections::BTreeSet;
 
 /// Returns a description if an invariant does not hold.
@@ -25,6 +25,7 @@ const CHECKS: &[(Invariant, Check)] = &[
     (Invariant::Complete, difference_from_text),
     (Invariant::Complete, missed_drift),
     (Invariant::Outputs, output_of_deposed_object),
+    (Invariant::Outputs, output_left_by_a_part),
     (Invariant::Outputs, lost_output),
     (Invariant::Published, missing_tfstate),
     (Invariant::NotRefused, refusals::needless),
@@ -280,6 +281,27 @@ fn output_of_deposed_object(seen: &Evidence) -> Option<String> {
 
         let is_named = seen.after.outputs.get(&output)?.contains(&object.id);
         (is_named && has_one_instance).then(|| format!("{output} names deposed {}", object.name))
+    })
+}
+
+/// A partial apply can write an output only if the text has it, and all its instances exist.
+fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
+    let records = seen.after.records.iter().filter(|it| !it.is_gone);
+    let slots = Vec::from_iter(records.map(|it| it.attributes.slot()));
+    let first = seen
+        .after
+        .records
+        .iter()
+        .find(|it| it.attributes.slot().number == 0);
+
+    outdated_output(seen, |output| {
+        let number = output.trim_start_matches('o').parse().unwrap();
+        seen.root.resources.get(&number).is_some_and(|resource| {
+            let wanted = seen
+                .root
+                .slots(resource, first.map_or("", |it| &it.attributes.id));
+            wanted.iter().all(|it| slots.contains(it)) && !seen.history.relabelled.contains(&number)
+        })
     })
 }
 

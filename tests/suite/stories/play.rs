@@ -5,14 +5,13 @@ mod edits;
 use super::evidence::{Evidence, History, Role};
 use super::judge::judge;
 use super::root::Root;
-use super::script::{Command, Language, Lifecycle, Route, Selection, Step, Story, Trouble};
+use super::script::{Command, Lifecycle, Route, Selection, Step, Story, Trouble};
 use super::workplace::{Fault, Workplace};
 use super::{address, features};
 use crate::support::judge::{
     Invariant, Object, Run, Snapshot, Verb, Violation, open_bug, shown_changes,
 };
 use std::collections::BTreeSet;
-use std::fs;
 
 /// How a story has gone.
 #[derive(Default)]
@@ -38,6 +37,8 @@ struct Player {
     touched: BTreeSet<String>,
     /// True if an apply of the present step has succeeded.
     has_applied: bool,
+    /// True if the last command has applied a plan that could not know all the work.
+    has_left_work: bool,
     outcome: Outcome,
 }
 
@@ -53,6 +54,7 @@ pub(super) fn play(story: &Story) -> Outcome {
         history: History::default(),
         touched: BTreeSet::new(),
         has_applied: false,
+        has_left_work: false,
         outcome: Outcome::default(),
     };
 
@@ -74,13 +76,6 @@ fn plain_step(command: Command) -> Step {
 
 impl Player {
     fn tell(&mut self, story: &Story) -> Result<(), Stop> {
-        let (path, setting) = match story.language {
-            Language::Folder => ("pravo.hcl", "rounds = true\n"),
-            _ => ("rounds.cue", "package main\n$settings: rounds: true\n"),
-        };
-        if !self.root.lacks_rounds {
-            fs::write(self.place.path(path), setting).unwrap();
-        }
         self.place.write(&self.root);
         self.prepare("init")?;
 
@@ -117,7 +112,7 @@ impl Player {
                 let line = format!("apply -auto-approve {}", self.flags(step.command));
                 self.apply(step, &line)?
             }
-            _ => self.plan_and_apply(step)?,
+            _ => self.apply_in_rounds(step)?,
         };
         if !matches!(code, Some(0 | 2)) && self.touched.is_empty() {
             self.outcome.refused += 1;
@@ -190,6 +185,27 @@ impl Player {
             Command::OpenBranch | Command::SquashedBranch => "-base main".to_owned(),
             Command::SkipUnmerged => "-skip-unmerged".to_owned(),
         }
+    }
+
+    /// Plans and applies again for as long as a saved plan leaves work, as the manual advises.
+    fn apply_in_rounds(&mut self, step: &Step) -> Result<Code, Stop> {
+        let mut code = self.plan_and_apply(step)?;
+
+        // A `-replace` is done once, and so is the trouble.
+        let next = Step {
+            command: match step.command {
+                Command::ReplaceFlag(_) => Command::Whole,
+                other => other,
+            },
+            trouble: Trouble::None,
+            ..step.clone()
+        };
+        while code == Some(3) && self.has_left_work {
+            self.history.saved_rounds += 1;
+            code = self.plan_and_apply(&next)?;
+        }
+        self.history.saved_rounds = 0;
+        Ok(code)
     }
 
     fn plan_and_apply(&mut self, step: &Step) -> Result<Code, Stop> {
@@ -273,6 +289,7 @@ impl Player {
         let fault = Fault::of(step.trouble, &self.root).filter(|_| role == Role::Apply);
         let mut run = self.place.pravo(line, fault);
         run.is_recheck = role == Role::Recheck;
+        self.has_left_work = run.says("could not know all the work");
 
         let touched = Vec::from_iter(run.started().map(|it| it.object.id.clone()));
         self.touched.extend(touched.clone());

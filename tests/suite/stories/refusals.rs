@@ -12,7 +12,12 @@ const REASONS: &[Reason] = &[
         !it.history.parted.is_empty()
     }),
     ("object is not found", |it| !it.history.parted.is_empty()),
-    ("is not closed under dependencies", is_partial),
+    ("is not closed under dependencies", |it| {
+        it.role == Role::Part
+    }),
+    ("has the same name and is to be destroyed", |it| {
+        (is_partial(it) || is_beside_other_work(it)) && !it.history.relabelled.is_empty()
+    }),
     ("deletes an object that is still in use", is_partial),
     ("it does not exist yet", |it| {
         matches!(it.command, Command::ReplaceFlag(_))
@@ -22,7 +27,6 @@ const REASONS: &[Reason] = &[
     }),
     ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
-    ("is not closed under dependencies", is_beside_other_work),
     ("cannot be configured before other changes", |it| {
         let label = &it.root.at(0).label;
         let mut records = it.before.records.iter();
@@ -30,8 +34,10 @@ const REASONS: &[Reason] = &[
         !it.command.is_destroy() || !has_source
     }),
     ("one command has to apply this plan and the next", |it| {
-        let is_direct = it.route == Route::Direct && !it.root.lacks_rounds;
-        !is_direct && it.root.has_rounds() && it.root.any(|it| it.has(Via::Trigger))
+        it.route != Route::Direct && it.root.has_rounds() && it.root.any(|it| it.has(Via::Trigger))
+    }),
+    ("could not know all the work", |it| {
+        it.route != Route::Direct && it.root.has_rounds() && it.history.saved_rounds < 2
     }),
     ("to import", |it| {
         let is_missing = |id: &String| !it.before.objects.contains_key(id);
@@ -97,7 +103,8 @@ fn names_nothing(seen: &Evidence) -> bool {
         && !slots.iter().any(|it| it.module_key() == Some("mb"));
     let is_destroyed =
         seen.command.is_destroy() && !slots.iter().any(|it| named.contains(&it.number));
-    let is_repeated = matches!(seen.role, Role::Recheck | Role::Retry);
+    let is_repeated =
+        matches!(seen.role, Role::Recheck | Role::Retry) || seen.history.saved_rounds > 0;
     lacks_instance || is_destroyed || is_repeated || seen.says("takes its record back")
 }
 

@@ -22,7 +22,6 @@ pub(super) struct Slot {
 pub(super) struct Root {
     pub(super) language: Language,
     pub(super) has_module: bool,
-    pub(super) lacks_rounds: bool,
     module_size: usize,
     /// True once a block has used the provider `inner`, which its records may still need.
     pub(super) has_inner_provider: bool,
@@ -81,7 +80,6 @@ impl Root {
         let mut root = Self {
             language: story.language,
             has_module: story.has_module,
-            lacks_rounds: story.lacks_rounds,
             module_size: MODULE_KEYS.len(),
             has_inner_provider: false,
             resources: BTreeMap::new(),
@@ -160,7 +158,13 @@ impl Root {
                 continue;
             }
             let edges = resource.edges.iter().filter(|it| it.via != Via::Ephemeral);
-            numbers.extend(edges.map(|it| it.to));
+            for edge in edges {
+                // From outside, a reference reads the whole module.
+                if self.is_in_module(edge.to) && !self.is_in_module(resource.number) {
+                    numbers.extend([2, 3]);
+                }
+                numbers.insert(edge.to);
+            }
             if resource.shape == Shape::Loop {
                 numbers.insert(0);
             }

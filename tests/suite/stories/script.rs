@@ -11,9 +11,6 @@ pub(super) struct Story {
     pub(super) language: Language,
     /// True if the blocks 2 and 3 lie in a module with instances.
     pub(super) has_module: bool,
-    /// True if the root does not set `rounds`.
-    #[serde(default)]
-    pub(super) lacks_rounds: bool,
     /// The blocks from 1 on. Block 0 is always there, and has one instance.
     pub(super) blocks: Vec<Block>,
     pub(super) steps: Vec<Step>,

@@ -11,7 +11,7 @@ mod line;
 mod run;
 mod snapshot;
 
-pub(crate) use checks::{is_among, violations};
+pub(crate) use checks::{is_among, outdated_output, violations};
 pub(crate) use exclusions::{EXCLUSIONS, open_bug};
 pub(crate) use line::Line;
 pub(crate) use run::{Call, Run, Verb, shown_changes};

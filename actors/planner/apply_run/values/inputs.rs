@@ -7,6 +7,7 @@ use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::record::new_user_text;
 use pravo_model::{Address, Mode, Record, Time};
+use pravo_plan::coverage::uses::RecordedUses;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl ApplyRun<'_> {

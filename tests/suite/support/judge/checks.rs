@@ -188,11 +188,13 @@ fn wrong_listing(run: &Run) -> Option<String> {
     is_wrong.then(|| format!("the apply contradicts the listing: {row}"))
 }
 
+/// The warnings don't tell their round, so only a command with one round is judged.
 fn work_put_off(run: &Run) -> Option<String> {
-    let last_round = run.printed.rsplit("Round ").next()?;
-    let mut lines = last_round.lines();
-    let warning = lines.find(|it| it.contains("left for the next apply: "))?;
-    (run.line.is_apply() && run.has_succeeded()).then(|| format!("exit code 0, but: {warning}"))
+    let mut lines = run.printed.lines();
+    let warning = lines.find(|it| it.contains("which resources exist is known only after "))?;
+    let is_single_and_last = !run.says("Round 2") && !run.says("; apply with ");
+    (run.line.is_apply() && run.has_succeeded() && is_single_and_last)
+        .then(|| format!("exit code 0, but: {warning}"))
 }
 
 fn work_left(run: &Run) -> Option<String> {
@@ -223,8 +225,14 @@ fn unread_record(run: &Run) -> Option<String> {
     Some(format!("there is no drift, but {} is unread", record.addr))
 }
 
-/// A partial destroy leaves the outputs as they are, as OpenTofu does.
+/// After a partial apply, only the text tells if an output could be written.
 fn output_of_old_object(run: &Run) -> Option<String> {
+    outdated_output(run, |_| !run.is_partial())
+}
+
+/// Finds an output that `is_due` and names a deleted object. A partial destroy leaves the outputs
+/// as they are, as OpenTofu does.
+pub(crate) fn outdated_output(run: &Run, is_due: impl Fn(&str) -> bool) -> Option<String> {
     if !run.has_succeeded() || !run.has_used_state() || run.options().is_destroy() {
         return None;
     }
@@ -232,7 +240,8 @@ fn output_of_old_object(run: &Run) -> Option<String> {
     let mut deleted = run.tried(Verb::Delete);
     deleted.find_map(|object| {
         let quoted = format!("{:?}", object.id);
-        let (output, _) = run.after.outputs.iter().find(|it| it.1.contains(&quoted))?;
+        let mut outputs = run.after.outputs.iter();
+        let (output, _) = outputs.find(|it| it.1.contains(&quoted) && is_due(it.0))?;
         let is_gone = run.after.current(&object.id).is_none();
         is_gone.then(|| format!("{output} still names {}", object.name))
     })

@@ -3,7 +3,6 @@
 //! Each has a script of its name in `stories/scripts`, which fails once the bug is fixed. Then
 //! delete the entry here, and keep the script.
 
-use super::line::{EXCEPT, ONLY};
 use super::{Invariant, Run, Violation};
 
 pub(crate) struct Exclusion {
@@ -16,45 +15,10 @@ pub(crate) struct Exclusion {
 
 pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
-        name: "output-names-a-deposed-object",
-        invariant: Invariant::Outputs,
-        what: "names deposed",
-        fits: |run| !run.has_succeeded(),
-    },
-    Exclusion {
-        name: "partial-apply-leaves-an-old-output",
-        invariant: Invariant::Outputs,
-        what: "still names",
-        fits: |run| {
-            run.line.is_partial() || run.options().is_partial() || run.says("left as they are")
-        },
-    },
-    Exclusion {
-        name: "apply-leaves-a-loop-and-succeeds",
-        invariant: Invariant::Complete,
-        what: "",
-        fits: |run| {
-            let apply = run.previous.as_ref().filter(|_| run.is_recheck);
-            apply.unwrap_or(run).printed.contains("left for the next")
-        },
-    },
-    Exclusion {
-        name: "drift-skips-a-waiting-provider",
-        invariant: Invariant::Complete,
-        what: "is unread",
-        fits: |run| !run.read.is_empty(),
-    },
-    Exclusion {
         name: "replacement-lacks-the-new-configuration-of-its-provider",
         invariant: Invariant::NotRefused,
         what: "configuration of its provider",
         fits: |run| run.line.is_apply(),
-    },
-    Exclusion {
-        name: "drift-is-refused-for-a-pending-edit",
-        invariant: Invariant::NotRefused,
-        what: "may be the same object",
-        fits: |run| run.line.is("drift"),
     },
     Exclusion {
         name: "main-undoes-an-open-branch",
@@ -63,28 +27,10 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| !run.options().has("base") && !run.options().has("skip-unmerged"),
     },
     Exclusion {
-        name: "branch-is-refused-in-its-second-round",
-        invariant: Invariant::NotRefused,
-        what: "is not closed",
-        fits: |run| run.options().has("base") && run.says("Round 2"),
-    },
-    Exclusion {
         name: "drift-overlooks-an-ignored-attribute",
         invariant: Invariant::Complete,
         what: "drift of the ignored",
         fits: |_| true,
-    },
-    Exclusion {
-        name: "waiting-data-source-costs-an-object",
-        invariant: Invariant::Warranted,
-        what: "zone",
-        fits: |run| !run.is_in_folder,
-    },
-    Exclusion {
-        name: "rounds-hand-out-two-passwords",
-        invariant: Invariant::OnePassword,
-        what: "",
-        fits: |run| !run.is_in_folder && run.says("Round 2"),
     },
     Exclusion {
         name: "move-in-cue-counts-as-no-change",
@@ -93,14 +39,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| {
             let mut shown = run.shown().into_iter();
             !run.is_in_folder && !shown.any(|it| it.changes_object())
-        },
-    },
-    Exclusion {
-        name: "target-with-a-move-changes-its-users",
-        invariant: Invariant::Contained,
-        what: "selected",
-        fits: |run| {
-            run.options().is_partial() && run.shown().iter().any(|it| it.action.contains("moved"))
         },
     },
     Exclusion {
@@ -162,16 +100,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.line.has("base") && run.says("left as they are, because"),
     },
     Exclusion {
-        name: "last-part-forgets-unchecked-resources",
-        invariant: Invariant::Complete,
-        what: "",
-        fits: |run| {
-            let apply = run.previous.as_ref().filter(|_| run.is_recheck);
-            let printed = &apply.unwrap_or(run).printed;
-            printed.contains("not checked, because") && printed.contains(" remaining change")
-        },
-    },
-    Exclusion {
         name: "edge-in-the-text-orders-no-delete",
         invariant: Invariant::InOrder,
         what: "uses it in the text",
@@ -182,12 +110,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Contained,
         what: "in another instance of the module: Delete",
         fits: |run| run.is_in_folder && run.options().is_destroy(),
-    },
-    Exclusion {
-        name: "target-refuses-an-old-address-beside-a-loop",
-        invariant: Invariant::NotRefused,
-        what: "there is no such resource or data source",
-        fits: |run| run.is_in_folder && run.line.values(&[ONLY, EXCEPT].concat()).len() > 1,
     },
 ];
 

@@ -85,10 +85,6 @@ impl Line {
         self.is("destroy") || self.has("destroy")
     }
 
-    pub(super) fn is_partial(&self) -> bool {
-        ONLY.iter().chain(&EXCEPT).any(|it| self.has(it))
-    }
-
     pub(super) fn has(&self, flag: &str) -> bool {
         self.flags.iter().any(|(name, _)| name == flag)
     }

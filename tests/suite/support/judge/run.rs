@@ -1,5 +1,6 @@
 //! Holds all that the judge knows of one command.
 
+use super::line::{EXCEPT, ONLY};
 use super::snapshot::{Object, Snapshot};
 use super::{Ended, Line};
 use serde::Deserialize;
@@ -91,6 +92,12 @@ impl Run {
     /// Returns the command line that has chosen what is planned.
     pub(super) fn options(&self) -> &Line {
         &self.given_plan.as_ref().unwrap_or(&self.ended).line
+    }
+
+    /// Returns true if the plan, or its apply, selects a part.
+    pub(super) fn is_partial(&self) -> bool {
+        let mut flags = ONLY.iter().chain(&EXCEPT);
+        flags.any(|it| self.line.has(it) || self.options().has(it))
     }
 
     /// Returns true if the command has written to the state that the snapshots show.

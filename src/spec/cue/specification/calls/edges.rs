@@ -9,6 +9,7 @@ use crate::cue::graph::{Graph, Reference, References};
 use crate::cue::specification::edges::Edges;
 use crate::cue::specification::{Specification, check, former};
 use crate::cue::view::View;
+use crate::node::SharedInputs;
 use crate::{Obstacle, OpenContainer, ProviderDecl, SpecErrors, Undecided};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
@@ -135,7 +136,10 @@ impl Calls {
                 let number = self.number(index, Role::Undecided(at));
                 let passage = &edges.passages[&number];
                 containers.push(OpenContainer {
-                    shared: Default::default(),
+                    shared: SharedInputs {
+                        ephemerals: None,
+                        triggers: block.triggers.clone(),
+                    },
                     undecided: Undecided::Resources,
                     path: Some(edges.addresses[number].clone()),
                     waits_for: edges.sorted(passage.awaited.iter().copied()),

@@ -1,0 +1,105 @@
+//! Says which outputs a partial plan or apply writes: those that read an object which it changes.
+//!
+//! Otherwise an output would keep naming an object that is gone.
+
+use super::context::RunContext;
+use crate::evaluator::rounds::Describe;
+use crate::evaluator::state::ConfigMatch;
+use crate::graph::ResourceGraph;
+use crate::run::RunError;
+use pravo_model::Address;
+use pravo_spec::{NodeView, OutputDecl};
+use std::collections::{HashMap, HashSet};
+
+/// The objects that change.
+pub(super) struct ChangedObjects<'a> {
+    context: &'a RunContext,
+    /// Each address, with true if its object is replaced or removed.
+    is_lost: HashMap<&'a Address, bool>,
+    /// The loops that lose an instance. No output depends on that one any more, but one that has
+    /// read it still depends on the others.
+    shrunk: HashSet<String>,
+    /// True if a loop loses its last instance. An output that has read it may depend on nothing.
+    has_emptied_loop: bool,
+}
+
+impl<'a> ChangedObjects<'a> {
+    /// Takes each address with true if its object is replaced or removed.
+    pub(super) fn new(
+        context: &'a RunContext,
+        changes: impl Iterator<Item = (&'a Address, bool)>,
+    ) -> Self {
+        let graph = &context.graph;
+        let is_lost = HashMap::<&Address, bool>::from_iter(changes);
+        let removed = is_lost.keys().filter(|it| graph.index(it).is_none());
+        let shrunk = HashSet::from_iter(removed.filter_map(|it| loop_around(graph, it)));
+
+        let mut emptied = shrunk.clone();
+        for node in graph.nodes.iter().filter(|_| !shrunk.is_empty()) {
+            if let Some(name) = loop_around(graph, &node.decl.address) {
+                emptied.remove(&name);
+            }
+        }
+        Self {
+            context,
+            is_lost,
+            shrunk,
+            has_emptied_loop: !emptied.is_empty(),
+        }
+    }
+
+    /// Returns true if an output has to be written, although the nodes with an `is_unapplied` index
+    /// stay as they are.
+    ///
+    /// In CUE, a reader sees an edit of such a node although it is not applied. That is better than
+    /// to name an object that is gone, but not than an old value of one that is still there.
+    pub(super) async fn outdate(
+        &self,
+        output: &OutputDecl,
+        is_unapplied: impl Fn(usize) -> bool,
+    ) -> Result<bool, RunError> {
+        if self.has_lost_input(output) {
+            return Ok(true);
+        }
+        if !output
+            .dependencies
+            .iter()
+            .any(|it| self.is_lost.contains_key(it))
+        {
+            return Ok(false);
+        }
+
+        let graph = &self.context.graph;
+        let inputs = output.dependencies.iter().filter_map(|it| graph.index(it));
+        let as_written = inputs.filter(|it| graph.dependents_see(*it) == NodeView::Text);
+        let question = Describe(as_written.filter(|it| is_unapplied(*it)).collect());
+        let described = self.context.evaluator.ask(question).await?;
+        Ok(described
+            .iter()
+            .all(|it| it.against_record == ConfigMatch::Same))
+    }
+
+    fn has_lost_input(&self, output: &OutputDecl) -> bool {
+        let is_in_shrunk_loop = |input: &Address| {
+            let name = || loop_around(&self.context.graph, input);
+            !self.shrunk.is_empty() && name().is_some_and(|it| self.shrunk.contains(&it))
+        };
+
+        let mut inputs = output.dependencies.iter();
+        self.has_emptied_loop && output.dependencies.is_empty()
+            || inputs.any(|it| self.is_lost.get(it) == Some(&true) || is_in_shrunk_loop(it))
+    }
+}
+
+/// Returns a name that an address shares with the other instances of its loop: that of its block if
+/// the text still has one, or in CUE that of the outermost struct around it.
+fn loop_around(graph: &ResourceGraph, address: &Address) -> Option<String> {
+    if let Some(instance) = graph.spelling.instance(address) {
+        let is_declared =
+            graph.index(address).is_some() || graph.undeclared.is_empty_block(address, &|_| false);
+        return is_declared.then(|| instance.block());
+    }
+
+    let steps = address.steps();
+    (steps.len() > 1).then(|| Address::from_steps(&steps[..1]).to_string())
+}
