@@ -52,7 +52,7 @@ struct Calls {
     /// The results, by the index of the ephemeral value. A second caller waits for the first.
     done: RefCell<BTreeMap<usize, Rc<Mutex<Option<Done>>>>>,
     open: RefCell<Vec<Lease>>,
-    /// The values that stay valid after they are closed.
+    /// The values that a later round can still use after they are closed.
     lasting: RefCell<GivenValues>,
     /// The indexes of the values that were needed, each with true if it is deferred to the apply.
     used: RefCell<BTreeMap<usize, bool>>,
@@ -172,6 +172,13 @@ impl Ephemerals {
             lasting.0.retain(|address, _| read.contains(address));
         }
         lasting
+    }
+
+    /// Returns true if it is certain that a later round would get the value that this one gets.
+    pub(crate) fn will_last(&self, address: &Address) -> bool {
+        !self.graph.ephemerals.is_login(address)
+            || self.calls.lasting.borrow().0.contains_key(address)
+            || self.earlier.ephemerals.0.contains_key(address)
     }
 
     /// Carries the calls over to the graph of the next round, before that replaces the current one.
@@ -302,7 +309,11 @@ impl Ephemerals {
         } = opened.await?;
         self.progress.warn(address, warnings);
         self.calls.opened.set(self.calls.opened.get() + 1);
-        if renew_at.is_none() && private.as_ref().is_none_or(Vec::is_empty) {
+
+        // An object keeps what it was sent, although that is closed at the end of any apply. Only a
+        // provider needs its login to be valid.
+        let has_lease = renew_at.is_some() || private.as_ref().is_some_and(|it| !it.is_empty());
+        if !has_lease || !self.graph.ephemerals.is_login(address) {
             let given = [request.config.clone(), result.clone()];
             let mut lasting = self.calls.lasting.borrow_mut();
             lasting.0.insert(address.clone(), given);

@@ -27,7 +27,7 @@ use pravo_spec::terraform::Command;
 use pravo_spec::{Position, SpecErrors};
 use pravo_store::Records;
 use state::{EvalState, NodeDecision, PlanInput, PublishedValue};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Loads the records, and clears all published values.
@@ -68,10 +68,14 @@ pub(crate) struct PublishPlanned {
 #[rtype(result = "()")]
 pub(crate) struct Restore(pub(crate) Vec<(usize, PublishedValue)>);
 
-/// Takes back the planned values of these nodes. Returns those that have no recorded object.
+/// Takes back the planned values of some nodes. Returns those that have no object.
 #[derive(Message)]
 #[rtype(result = "Vec<usize>")]
-pub(crate) struct ShowAsRecorded(pub(crate) Vec<usize>);
+pub(crate) struct ShowAsRecorded {
+    pub(crate) unapplied: Vec<usize>,
+    /// Those of them whose recorded objects the apply has destroyed.
+    pub(crate) lost: BTreeSet<usize>,
+}
 
 /// Publishes the values of an applied node.
 #[derive(Message)]
@@ -261,12 +265,9 @@ impl Handler<Restore> for Evaluator {
 impl Handler<ShowAsRecorded> for Evaluator {
     type Result = Vec<usize>;
 
-    fn handle(
-        &mut self,
-        ShowAsRecorded(nodes): ShowAsRecorded,
-        _: &mut Self::Context,
-    ) -> Vec<usize> {
-        self.state().show_as_recorded(nodes)
+    fn handle(&mut self, question: ShowAsRecorded, _: &mut Self::Context) -> Vec<usize> {
+        self.state()
+            .show_as_recorded(&question.unapplied, &question.lost)
     }
 }
 

@@ -387,14 +387,22 @@ impl Branch {
 }
 
 /// Returns true if the edits reach a node, or read it although it has no record.
+///
+/// They also reach a record that is not declared and uses what they reach. An earlier round may
+/// have changed the value that its loop goes over.
 fn is_needed(
     node: &Address,
     own: &CommitConfig,
     reached: &BTreeSet<Address>,
     records: &Records,
 ) -> bool {
-    reached.contains(node)
-        || !records.contains_key(node) && !own.with_dependents(vec![node]).is_disjoint(reached)
+    match records.get(node) {
+        _ if reached.contains(node) => true,
+        Some(record) => {
+            !own.nodes.contains_key(node) && record.used().any(|it| reached.contains(it))
+        }
+        None => !own.with_dependents(vec![node]).is_disjoint(reached),
+    }
 }
 
 fn proven(

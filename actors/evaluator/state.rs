@@ -47,7 +47,7 @@ pub(crate) use rounds::DiscoveredNodes;
 use rustc_hash::{FxHashMap, FxHashSet};
 pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use testing::Inspection;
 pub(crate) use unused::NewAnswer;
@@ -339,13 +339,23 @@ impl EvalState {
         }
     }
 
-    /// Takes back the planned values of some nodes. Returns those that have no recorded object.
-    pub(crate) fn show_as_recorded(&mut self, mut nodes: Vec<usize>) -> Vec<usize> {
-        for index in &nodes {
-            self.enter(*index, PublishedValue::Same);
+    /// Takes back the planned values of some nodes. Returns those that have no object, which are
+    /// unknown from now on.
+    pub(crate) fn show_as_recorded(
+        &mut self,
+        nodes: &[usize],
+        lost: &BTreeSet<usize>,
+    ) -> Vec<usize> {
+        let mut missing = Vec::new();
+        for &index in nodes {
+            if lost.contains(&index) || self.record(index).is_none_or(|it| it.gone) {
+                self.enter(index, PublishedValue::of(Arc::new(Data::Unknown), false));
+                missing.push(index);
+            } else {
+                self.enter(index, PublishedValue::Same);
+            }
         }
-        nodes.retain(|index| self.record(*index).is_none_or(|it| it.gone));
-        nodes
+        missing
     }
 
     fn forget_values(&mut self) {

@@ -119,6 +119,12 @@ impl Ephemerals {
         self.instances.values().any(|read| read.contains(&index))
     }
 
+    /// Like [`Ephemerals::configures_provider`], by the address of the value.
+    pub(crate) fn is_login(&self, address: &Address) -> bool {
+        let mut read = self.instances.values().flatten();
+        read.any(|index| self.list[*index].address() == address)
+    }
+
     /// Returns true if the configuration of a provider instance reads any ephemeral value or secret
     /// variable.
     pub(crate) fn configure(&self, key: &str) -> bool {

@@ -7,7 +7,7 @@ use crate::evaluator::rounds::Describe;
 use crate::evaluator::state::ConfigMatch;
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
-use pravo_model::Address;
+use pravo_model::{Address, Mode};
 use pravo_spec::{NodeView, OutputDecl};
 use std::collections::{HashMap, HashSet};
 
@@ -89,6 +89,13 @@ impl<'a> ChangedObjects<'a> {
         self.has_emptied_loop && output.dependencies.is_empty()
             || inputs.any(|it| self.is_lost.get(it) == Some(&true) || is_in_shrunk_loop(it))
     }
+}
+
+/// Returns true if no output that depends on a node may be written while that has no object. In
+/// CUE it would show the arguments of a resource that does not exist. All else is unknown, and so
+/// keeps only the outputs from being written that really use it.
+pub(super) fn must_exist(graph: &ResourceGraph, index: usize) -> bool {
+    graph.nodes[index].decl.mode == Mode::Managed && graph.dependents_see(index) == NodeView::Text
 }
 
 /// Returns a name that an address shares with the other instances of its loop: that of its block if

@@ -5,11 +5,12 @@ use crate::graph::ResourceGraph;
 use crate::graph::skipped::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
 use crate::graph::undecided::Deciders;
 use crate::record_index::RecordIndex;
+use pravo_model::command::PlannedCommand;
 use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
 use pravo_store::Records;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// The declarations of one commit.
@@ -21,8 +22,8 @@ pub struct SkippedText {
     pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
     /// The configuration of each resource that has no errors.
     pub(super) configs: HashMap<Address, ConfiguredResource>,
-    /// The records that it does not declare, and for whose destroy it has a provisioner.
-    with_destroy_commands: HashSet<Address>,
+    /// The provisioners with `when = destroy` for each record that has any, or `None` for errors.
+    destroy_commands: HashMap<Address, Option<Vec<PlannedCommand>>>,
     /// The resources by the addresses in their `$from`.
     successors: HashMap<Address, Arc<NodeDecl>>,
     undeclared: Arc<Undeclared>,
@@ -56,7 +57,7 @@ impl SkippedText {
                 .map(|it| (it.address.clone(), Arc::clone(it)))
                 .collect(),
             configs: HashMap::new(),
-            with_destroy_commands: HashSet::new(),
+            destroy_commands: HashMap::new(),
             successors,
             undeclared: Arc::clone(&declared.undeclared),
             open,
@@ -76,9 +77,10 @@ impl SkippedText {
         let records = RecordIndex::new(graph, records);
         state.load(PlanInput::of(records.clone(), Time::EPOCH));
 
-        for record in records.undeclared().filter(|it| it.mode == Mode::Managed) {
-            if state.may_run_destroy_command(record) {
-                self.with_destroy_commands.insert(record.addr.clone());
+        for (_, record) in records.indexed().filter(|(_, it)| it.mode == Mode::Managed) {
+            let commands = state.destroy_commands_of(record);
+            if commands != Some(Vec::new()) {
+                self.destroy_commands.insert(record.addr.clone(), commands);
             }
         }
 
@@ -108,9 +110,8 @@ impl SkippedText {
 
         let is_destroyed =
             next.outcome == ReplayOutcome::Destroyed && next.outcome != replayed_record.outcome;
-        if is_destroyed && !self.has_run && self.with_destroy_commands.contains(&next.address) {
-            let commit = commit.clone();
-            next.add_conflict(ReplayConflict::DestroyCommand { commit });
+        if is_destroyed && !self.has_run {
+            self.note_destroy_commands(commit, &mut next);
         }
 
         let is_absent =
@@ -124,12 +125,23 @@ impl SkippedText {
             Some(config) if next.applied.as_ref() == Some(&config.arguments) => {}
             Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
             Some(config) => {
+                // The edit may be one that replaces the object.
+                self.note_destroy_commands(&commit, &mut next);
                 let arguments = config.arguments.clone();
                 next.add_conflict(ReplayConflict::Edit { commit, arguments });
             }
             None => next.add_conflict(ReplayConflict::Unknown { commit }),
         }
         next
+    }
+
+    fn note_destroy_commands(&self, commit: &Name, replayed_record: &mut ReplayedRecord) {
+        if let Some(commands) = self.destroy_commands.get(&replayed_record.address) {
+            replayed_record.add_conflict(ReplayConflict::DestroyCommands {
+                commit: commit.clone(),
+                commands: commands.clone(),
+            });
+        }
     }
 
     /// Applies the moves, removals and protections of this text to a record.

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use pravo_actors::codes;
-use pravo_model::{Address, CommandHints, Outputs, TransactionId};
+use pravo_model::{Address, Outputs, TransactionId};
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use serde_json::Value;
@@ -37,9 +37,6 @@ pub struct Applied {
     /// True if something waited for this apply, and can be planned now. Only a single plan can end
     /// like that, since [`Project::plan_and_apply`](crate::Project::plan_and_apply) goes on.
     pub needs_another_apply: bool,
-    /// The quoted command for that apply.
-    #[doc(hidden)]
-    pub next_command: String,
     /// The first names of what waited, with commas between them.
     pub left: Option<String>,
     /// A sentence that names the job with a higher `-sequence`, if one has taken over the work.
@@ -68,14 +65,13 @@ pub struct SavedProgress {
 
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
-    pub(crate) fn expected(plan: &Plan, command_hints: &CommandHints) -> Self {
+    pub(crate) fn expected(plan: &Plan) -> Self {
         let imports = plan
             .changes
             .iter()
             .filter_map(pravo_plan::Change::planned_import);
         Self {
             imported: imports.count(),
-            next_command: command_hints.quote("apply"),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
             ..Self::default()

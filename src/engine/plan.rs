@@ -227,7 +227,7 @@ impl Planned {
             is_empty: plan.is_empty(),
             saved: None,
         });
-        let expected = Applied::expected(&plan, &self.context.command_hints());
+        let expected = Applied::expected(&plan);
         let open = (!plan.postponed.open.is_empty()).then(|| plan.postponed.open.join("; "));
 
         // Only a further round needs the changes, which the apply takes.

@@ -117,7 +117,7 @@ fn apply_selection(
         if context.is_folder() && request.options.sequence.is_none() && !request.is_closing {
             refuse_if_changed_since(&context.as_planned(saved), &name, &saved.plan)?;
         }
-        let applied = request.already_applied(context, &name, &saved.plan);
+        let applied = request.already_applied(context, &name, saved);
         return request.catch_up(&context.as_planned(saved), applied);
     }
 
@@ -142,7 +142,7 @@ fn apply_selection(
     request.announce(context, &name, saved, &part);
 
     let selected = part.count();
-    let mut applied = expected_of(saved, &part, &context.command_hints());
+    let mut applied = expected_of(saved, &part);
     options.later = Some(part.later);
     let changes = run.begin_apply(&part.plan)?;
     let outcome = match run.apply(&changes, options, part.plan) {
@@ -250,20 +250,27 @@ impl Request {
 
     /// Returns the result for a plan that was applied before. The work that it left is still left,
     /// unless a job with this number or a higher one has finished since.
-    fn already_applied(&self, context: &Context, name: &str, plan: &Plan) -> Applied {
+    fn already_applied(&self, context: &Context, name: &str, saved: &SavedPlanData) -> Applied {
+        // Only the apply could tell if the resources that awaited their providers were fine.
+        let mut coverage = saved.plan.coverage(&[]);
+        coverage.narrow_awaiting(&[]);
+        let is_work_left = saved.has_left_work || coverage.is_unfinished();
+
         let has_finished = |number: u64| has_finished_job(context, number);
-        if !plan.coverage(&[]).is_unfinished() || self.options.sequence.is_some_and(has_finished) {
+        if !is_work_left || self.options.sequence.is_some_and(has_finished) {
             let plan = name.to_owned();
             self.emit(context, &Event::AlreadyApplied { plan });
             return Applied::default();
         }
 
-        let left = some_of(&plan.summary.left);
+        let left = match &saved.plan.summary.left[..] {
+            [] => "resources that its apply has brought".to_owned(),
+            names => some_of(names),
+        };
         let message = format!("All of {name} is applied, but it has left work: {left}.");
         self.emit(context, &Event::Waiting { message });
         Applied {
             needs_another_apply: true,
-            next_command: context.command("apply"),
             left: Some(left),
             ..Applied::default()
         }
@@ -408,10 +415,10 @@ fn load_if_edited(context: &Context, saved: &SavedPlanData) -> Option<pravo_spec
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &SavedPlanData, part: &PlanPart, command_hints: &CommandHints) -> Applied {
+fn expected_of(saved: &SavedPlanData, part: &PlanPart) -> Applied {
     Applied {
         is_destroy: part.later.is_empty() && saved.plan.is_destroy(),
-        ..Applied::expected(&part.plan, command_hints)
+        ..Applied::expected(&part.plan)
     }
 }
 

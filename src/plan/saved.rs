@@ -118,6 +118,9 @@ pub struct SavedPlanData {
     pub inputs: PlanInputs,
     /// True if everything is applied, including the outputs.
     pub finished: bool,
+    /// True if its apply has left work to another plan.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_left_work: bool,
     /// The warnings that providers, policies and the engine gave while the plan was made.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notices: Vec<String>,
@@ -169,6 +172,7 @@ impl SavedPlanData {
             plan,
             inputs,
             finished: false,
+            has_left_work: false,
             notices: Vec::new(),
             satisfied_policies: 0,
             before_drift: BTreeMap::new(),

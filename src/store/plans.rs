@@ -13,7 +13,7 @@ mod summary;
 
 pub use authors::{AuthoredChange, Authors};
 pub use catalog::{Baseline, ListedPlan, PlanCatalog};
-pub use claims::ClaimError;
+pub use claims::{ClaimEnding, ClaimError};
 pub use collect::PlanGc;
 pub use progress::{AppliedChange, Claim, ClaimKind, PlanProgress};
 pub use status::{PlanStatus, RecordFindings, Stored};

@@ -2,7 +2,8 @@
 
 use super::{EvalState, PublishedValue};
 use crate::graph::skipped::Arguments;
-use pravo_model::command::ProvisionerPhase;
+use crate::secrets::recorded_paths;
+use pravo_model::command::{PlannedCommand, ProvisionerPhase};
 use pravo_model::schema::{Nesting, ObjectSchema};
 use pravo_model::{Data, Mode, Record, hash};
 use pravo_plan::propose::proposed_new;
@@ -71,12 +72,17 @@ impl EvalState {
         Some(configured)
     }
 
-    /// Returns true if this text may run a provisioner before it destroys the object of a record.
-    pub(crate) fn may_run_destroy_command(&mut self, record: &Record) -> bool {
+    /// Returns the provisioners that this text runs before it destroys the object of a record, or
+    /// `None` if they have errors.
+    pub(crate) fn destroy_commands_of(&mut self, record: &Record) -> Option<Vec<PlannedCommand>> {
         let graph = Arc::clone(&self.graph);
+        let may_have_any = match graph.index(&record.addr) {
+            Some(index) => graph.nodes[index].decl.extras.destroy_commands.is_some(),
+            None => graph.undeclared.may_have_commands(&record.addr),
+        };
         let typed = graph.type_of(record);
-        let Some(typed) = typed.filter(|_| graph.undeclared.may_have_commands(&record.addr)) else {
-            return false;
+        let Some(typed) = typed.filter(|_| may_have_any && !record.tainted) else {
+            return Some(Vec::new());
         };
 
         let object = typed.object(record).unwrap_or(Data::Unknown);
@@ -87,10 +93,10 @@ impl EvalState {
             type_name: &record.origin.type_name,
             block: &typed.block,
             object: &object,
-            sensitive: &[],
+            sensitive: &recorded_paths(record),
         };
-        let commands = self.spec.language().and_then(|it| it.commands(subject));
-        !record.tainted && !commands.is_ok_and(|it| it.is_empty())
+        let commands = self.spec.language().ok()?.commands(subject).ok()?;
+        Some(commands.into_iter().map(|it| it.planned).collect())
     }
 
     /// Lets the dependents of a node see its edited arguments. An edited data source has no answer.

@@ -11,7 +11,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::{JobOrder, job_order_error};
-use pravo_model::command::ProvisionerPhase;
+use pravo_model::command::PlannedCommand;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
@@ -258,10 +258,12 @@ impl Check<'_> {
                     ReplayConflict::Unprotected { commit } => {
                         Some((commit, "lifts the protection of"))
                     }
-                    ReplayConflict::DestroyCommand { commit } if !runs_destroy_command(change) => {
+                    ReplayConflict::DestroyCommands { commit, commands }
+                        if !runs_all(change, commands.as_deref()) =>
+                    {
                         Some((commit, "runs a provisioner before the destroy of"))
                     }
-                    ReplayConflict::DestroyCommand { .. } | ReplayConflict::Unread(_) => None,
+                    ReplayConflict::DestroyCommands { .. } | ReplayConflict::Unread(_) => None,
                 })?;
         Some(self.objection(commit, verb, home))
     }
@@ -390,9 +392,9 @@ fn only_replaces(change: &Change, replayed_record: &ReplayedRecord, edit: &Argum
     })
 }
 
-fn runs_destroy_command(change: &Change) -> bool {
-    let mut commands = change.extras.commands.iter();
-    commands.any(|it| it.when == ProvisionerPhase::Destroy)
+/// Returns true if a change runs each of these commands.
+fn runs_all(change: &Change, commands: Option<&[PlannedCommand]>) -> bool {
+    commands.is_some_and(|all| all.iter().all(|it| change.extras.commands.contains(it)))
 }
 
 fn advice(commit: &str) -> String {

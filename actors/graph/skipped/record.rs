@@ -1,6 +1,7 @@
 //! Describes one record on its way through the skipped commits.
 
 use super::HistoryGap;
+use pravo_model::command::PlannedCommand;
 use pravo_model::{Address, AttributePath, Data, Name, Record, RecordedLifecycle};
 use pravo_spec::terraform::Fate;
 use pravo_spec::{NodeDecl, Undeclared};
@@ -89,9 +90,11 @@ pub(crate) enum ReplayConflict {
     Unknown {
         commit: Name,
     },
-    /// A commit runs a provisioner before it destroys the object.
-    DestroyCommand {
+    /// A commit runs these provisioners if it destroys or replaces the object. They are `None` if
+    /// they can't be worked out.
+    DestroyCommands {
         commit: Name,
+        commands: Option<Vec<PlannedCommand>>,
     },
     /// A commit takes a protection away.
     Unprotected {

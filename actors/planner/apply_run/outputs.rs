@@ -4,7 +4,7 @@
 use super::ApplyRun;
 use super::updates::has_other_apply;
 use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
-use crate::planner::changed_objects::ChangedObjects;
+use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::planner::gather::recorded_outputs;
 use crate::run::RunError;
 use pravo_model::{Address, Diagnostic, Event, Mode, Output, OutputEdits, Outputs, json};
@@ -143,17 +143,14 @@ impl ApplyRun<'_> {
         let mut has_no_value = graph
             .graph
             .reachable(overtaken.iter().filter_map(|it| graph.index(it)));
-        let lost = failed.filter(|it| it.lost_at.is_some());
-        let mut missing = Vec::from_iter(lost.filter_map(|it| graph.index(&it.address)));
         if !unapplied.is_empty() {
-            missing.extend(
-                self.context
-                    .evaluator
-                    .ask(ShowAsRecorded(unapplied))
-                    .await?,
-            );
+            let lost = failed.filter(|it| it.lost_at.is_some());
+            let lost = lost.filter_map(|it| graph.index(&it.address)).collect();
+            let question = ShowAsRecorded { unapplied, lost };
+            for index in self.context.evaluator.ask(question).await? {
+                has_no_value[index] |= must_exist(graph, index);
+            }
         }
-        missing.into_iter().for_each(|it| has_no_value[it] = true);
 
         let changed = self.tasks.iter().filter(|it| it.has_changed_object());
         let changed = changed.map(|it| (&it.address, !it.is_updated_in_place()));

@@ -4,6 +4,7 @@ use super::{ApplyRun, NodeTask, add_error};
 use crate::evaluator::Restore;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{PublishedValue, ResultsToVerify, VerifyMismatch};
+use crate::graph::undecided::Deciders;
 use crate::node::recheck::look_up_again;
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, ErrorKind, RunError};
@@ -138,9 +139,20 @@ impl ApplyRun<'_> {
             diagnostic.detail = self.context.evaluator.mask(&lines.join("\n")).await;
             add_error(applied, RunError::of(ErrorKind::Failed, diagnostic));
         }
-        if self.plan.postponed.left_out.is_empty() {
-            left.leave_out(&opinion.in_open_containers, Outside::LaterRound);
-        }
+
+        // A container is of no concern if it is left out, or if a node that decides it is.
+        let is_covered = |node: &Address| left.get(node).is_none_or(Outside::is_put_off);
+        let mut covered = Deciders::default();
+        covered.add(
+            graph
+                .undecided
+                .containers
+                .iter()
+                .filter(|it| it.waits_for.iter().chain(&it.path).all(is_covered)),
+        );
+        let new = opinion.in_open_containers.iter();
+        let new = new.filter(|it| covered.around(it.as_str()).next().is_some());
+        left.leave_out(new, Outside::LaterRound);
         Ok(warnings)
     }
 

@@ -5,7 +5,7 @@ use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::options::Options;
-use crate::planner::changed_objects::ChangedObjects;
+use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
@@ -194,7 +194,7 @@ fn is_of_branch(
 }
 
 /// Returns true if a plan with `-target` or `-exclude` writes an output: if it reads only what is
-/// selected, or if it reads a changed object and all else has a record.
+/// selected, or if it reads a changed object and the records give all else.
 async fn is_of_selection(
     output: &OutputDecl,
     changed: &ChangedObjects<'_>,
@@ -205,11 +205,14 @@ async fn is_of_selection(
         return Ok(true);
     }
 
-    let has_values = |input: &Address| {
-        !results.left_out.contains(input) || results.records.get(input).is_some_and(|it| !it.gone)
-    };
     let is_left_out = |index: usize| results.left_out.contains(graph.graph.address(index));
-    Ok(output.dependencies.iter().all(has_values) && changed.outdate(output, is_left_out).await?)
+    let is_missing = |index: usize| {
+        let record = results.records.at(index);
+        is_left_out(index) && record.map_or_else(|| must_exist(graph, index), |it| it.gone)
+    };
+
+    let mut inputs = output.dependencies.iter().filter_map(|it| graph.index(it));
+    Ok(!inputs.any(is_missing) && changed.outdate(output, is_left_out).await?)
 }
 
 fn changed_objects<'a>(context: &'a RunContext, results: &'a PlanResults) -> ChangedObjects<'a> {

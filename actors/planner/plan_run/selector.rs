@@ -190,6 +190,15 @@ impl Selector<'_> {
 
         for record in records.sorted() {
             add(&record.addr, &[]);
+            // A node waits for a loop if its record says that it has read an instance.
+            if graph
+                .index(&record.addr)
+                .is_some_and(|it| graph.undecided.holds(it))
+            {
+                let read = record.dependencies.iter();
+                let around = read.flat_map(|it| self.results.deciders.around(it.as_str()));
+                around.for_each(|deciders| add(&record.addr, deciders));
+            }
             // A record goes with the node that it is about to move to.
             for index in gate.nodes_naming(record) {
                 if records.at(index).is_none() {

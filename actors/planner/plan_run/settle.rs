@@ -115,16 +115,20 @@ impl PlanRun<'_> {
         let graph = &self.context.graph;
         let mut refused = Vec::new();
         for tie in self.ties().await? {
+            let ephemerals = &self.context.nodes.ephemerals;
+            let can_be_made_up = tie.shared.iter().all(|it| ephemerals.will_last(it));
             match tie.verdict() {
                 Verdict::Allow | Verdict::Wait(Otherwise::Allow) => {}
                 Verdict::KeepOld => {
                     self.results.keeps_deposed.insert(tie.changed);
                 }
-                Verdict::Wait(Otherwise::MakeUp) => {
+                Verdict::Wait(Otherwise::MakeUp) if can_be_made_up => {
                     self.results.warn(&tie.changed, text::of_split(graph, &tie));
                     self.results.split.insert(text::of_wait(graph, &tie));
                 }
-                Verdict::Refuse | Verdict::Wait(Otherwise::Refuse) => refused.push(tie),
+                Verdict::Refuse | Verdict::Wait(Otherwise::Refuse | Otherwise::MakeUp) => {
+                    refused.push(tie)
+                }
             }
         }
 

@@ -67,6 +67,11 @@ pub(in crate::planner) fn refusal(
              planned before that"
         ))
         .with_advice("undo the change, or apply once without that protection"),
+        (TieKind::SharedEphemeral, _) => RunError::failed(format!(
+            "{}; that value also configures a provider, and may not be valid by then",
+            of_wait(graph, tie)
+        ))
+        .with_advice("give the provider an ephemeral resource of its own"),
         (TieKind::SameObject, Outside::LaterRound) => {
             let error = RunError::failed(format!("{}, and it can't wait too", of_wait(graph, tie)));
             error.with_advice(&format!(

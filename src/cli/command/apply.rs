@@ -249,9 +249,8 @@ fn succeeded(
 /// Returns the failure for a saved plan that has left work. Exit code 0 means that all is done.
 fn failure_for_left_work(applied: &Applied) -> Option<Failure> {
     let mut failure = Failure::new(format!(
-        "this plan could not know all the work: {}; run {} again",
-        applied.left.as_ref()?,
-        applied.next_command
+        "this plan could not know all the work: {}; plan again with the same flags, and apply that",
+        applied.left.as_ref()?
     ));
     failure.code = Code::Stale;
     Some(failure)

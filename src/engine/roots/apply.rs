@@ -153,10 +153,6 @@ struct Progress {
     earlier: EarlierRounds,
     /// The names of the outputs that its plans change.
     changed_outputs: BTreeSet<String>,
-    /// The outputs that its last plan leaves for the next apply.
-    held_outputs: Vec<String>,
-    /// True if that plan has said that it leaves work.
-    leaves_work: bool,
 }
 
 impl Applier<'_> {
@@ -291,19 +287,11 @@ impl Applier<'_> {
 
         let mut report = self.report(index, Status::Applied);
         let is_superseded = report.applied.iter().any(|it| it.superseded.is_some());
-        let held = self.progress(index).held_back();
         let ending = if let Some(error) = error {
             report.fail(error);
             AttemptOutcome::Blocking
         } else if is_superseded {
             report.status = Status::Superseded;
-            AttemptOutcome::Blocking
-        } else if let Some(held) = held {
-            if self.has_readers(index) {
-                let warning =
-                    format!("its readers wait for the next run, because it has left {held}");
-                Context::begin(&project).warn(&warning);
-            }
             AttemptOutcome::Blocking
         } else {
             connection.hand_on(NextOutputs::default());
@@ -436,8 +424,6 @@ impl Progress {
                 .to_write()
                 .map(|it| PublishedOutputs::name_of(it)),
         );
-        self.held_outputs = plan.outputs.facts.held.keys().cloned().collect();
-        self.leaves_work = !plan.postponed.open.is_empty();
     }
 
     /// Adds the result of an attempt, and returns its error.
@@ -449,21 +435,6 @@ impl Progress {
         };
         self.applied = applied;
         error
-    }
-
-    /// Names what keeps the recorded outputs from being final, if anything does.
-    fn held_back(&self) -> Option<String> {
-        if !self.held_outputs.is_empty() {
-            let names = Vec::from_iter(self.held_outputs.iter().map(String::as_str));
-            return Some(format!("these outputs: {}", some_of(&names)));
-        }
-
-        // The plan could not say which outputs depend on work that it did not foresee.
-        self.applied
-            .as_ref()?
-            .left
-            .clone()
-            .filter(|_| !self.leaves_work)
     }
 }
 

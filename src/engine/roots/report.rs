@@ -121,11 +121,7 @@ impl Report {
     /// Returns true if a preview has work, or if an apply has left some.
     pub fn has_work(&self) -> bool {
         self.roots.iter().any(|root| match root.status {
-            Status::Unchanged | Status::Superseded => false,
-            Status::Applied => root
-                .applied
-                .as_ref()
-                .is_some_and(|it| it.needs_another_apply),
+            Status::Unchanged | Status::Superseded | Status::Applied => false,
             _ => true,
         })
     }
@@ -294,13 +290,6 @@ impl RootReport {
                     .as_ref()
                     .map(|it| format!("needs {it}")),
             );
-        }
-        if self
-            .applied
-            .as_ref()
-            .is_some_and(|it| it.needs_another_apply)
-        {
-            parts.push("needs another apply".to_owned());
         }
 
         let outside = self.outside.iter().map(|it| format!("{it} (outside)"));

@@ -150,6 +150,7 @@ impl Source for FileSource {
             }
             saved.mark(txn, &outcome.done);
             saved.finished |= is_whole && outcome.error.is_none();
+            saved.has_left_work |= outcome.left.is_some();
         })?;
 
         if saved.remaining() == 0 && !is_whole {

@@ -12,7 +12,9 @@ use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanPart, SavedPlanData, Selection};
-use pravo_store::plans::{Claim, ClaimError, PlanProgress, PlanStatus, Stored, Summary};
+use pravo_store::plans::{
+    Claim, ClaimEnding, ClaimError, PlanProgress, PlanStatus, Stored, Summary,
+};
 use pravo_store::{RENEW_EVERY, State};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,8 +82,12 @@ pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Ap
         )
     });
     if !claimed.has_ended
-        && let Err(error) =
-            context.wait(store.locker.end_claim(id, &claim, &BTreeMap::new(), false))
+        && let Err(error) = context.wait(store.locker.end_claim(
+            id,
+            &claim,
+            &BTreeMap::new(),
+            ClaimEnding::Partial,
+        ))
     {
         context.warn_of_errors(
             &format!("the claim on {id} stays until it is stale"),
@@ -101,8 +107,11 @@ fn already_applied(
     summary: &Summary,
     request: &Request,
 ) -> Result<Applied, Error> {
-    let saved = store.read(context, summary, &PlanProgress::default())?;
-    let applied = request.already_applied(context, &summary.id, &saved.plan);
+    let mut saved = store.read(context, summary, &PlanProgress::default())?;
+    let stored = context.wait(store.locker.plan_status(summary))?;
+    saved.has_left_work = stored.progress.has_left_work;
+
+    let applied = request.already_applied(context, &summary.id, &saved);
     request.catch_up(context, applied)
 }
 
@@ -209,12 +218,16 @@ impl Source for Claimed<'_> {
     ) -> Result<usize, Error> {
         // If this fails the claim has to stay: it names the transaction that made the changes.
         self.has_ended = true;
-        let is_finished = is_whole(saved, outcome) && outcome.error.is_none();
+        let ending = match &outcome.left {
+            _ if !is_whole(saved, outcome) || outcome.error.is_some() => ClaimEnding::Partial,
+            Some(_) => ClaimEnding::LeavesWork,
+            None => ClaimEnding::Finished,
+        };
         let progress = context.wait(self.store.locker.end_claim(
             &self.summary.id,
             &self.claim,
             &outcome.done,
-            is_finished,
+            ending,
         ))?;
         let left = self
             .summary

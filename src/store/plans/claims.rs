@@ -26,6 +26,17 @@ impl From<Error> for ClaimError {
     }
 }
 
+/// Says how far the apply of a claim has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClaimEnding {
+    /// A part of the plan is still to be applied.
+    Partial,
+    /// All of it is applied.
+    Finished,
+    /// All of it is applied, and has left work to another plan.
+    LeavesWork,
+}
+
 impl Locker {
     /// Claims a plan for an apply, so that no collection removes it.
     ///
@@ -79,12 +90,13 @@ impl Locker {
         id: &str,
         claim: &Claim,
         done: &BTreeMap<Address, Revision>,
-        is_finished: bool,
+        ending: ClaimEnding,
     ) -> Result<PlanProgress, Error> {
         let (at, txn) = (
             self.clock.now(),
             claim.txn.clone().unwrap_or_else(TransactionId::unknown),
         );
+        let is_finished = ending != ClaimEnding::Partial;
         self.change_progress(id, |progress| {
             progress.claims.retain(|other| other.nonce != claim.nonce);
             for (addr, left) in done {
@@ -98,6 +110,7 @@ impl Locker {
                 );
             }
             progress.finished = progress.finished.or(is_finished.then_some(at));
+            progress.has_left_work |= ending == ClaimEnding::LeavesWork;
         })
         .await
     }

@@ -21,6 +21,8 @@ pub struct PlanProgress {
     pub stale_since: Option<Time>,
     /// The time when all of it was applied, outputs and policies too.
     pub finished: Option<Time>,
+    /// True if its apply has left work to another plan.
+    pub has_left_work: bool,
     /// Fields written by a newer pravo.
     rest: Map<String, Value>,
 }
@@ -103,6 +105,7 @@ impl PlanProgress {
             approvals: fields.optional("approvals")?.unwrap_or_default(),
             stale_since: fields.optional("stale_since")?,
             finished: fields.optional("finished")?,
+            has_left_work: fields.optional("left_work")?.unwrap_or_default(),
             rest: fields.rest(),
         })
     }
@@ -114,8 +117,11 @@ impl PlanProgress {
             .put("claims", json!(self.claims))
             .put("approvals", json!(self.approvals))
             .put_some("stale_since", self.stale_since.as_ref())
-            .put_some("finished", self.finished.as_ref())
-            .put_rest(&self.rest);
+            .put_some("finished", self.finished.as_ref());
+        if self.has_left_work {
+            out.put("left_work", true);
+        }
+        out.put_rest(&self.rest);
         out.text()
     }
 }

@@ -207,6 +207,25 @@ fn an_unknown_count_ends_with_0_only_once_its_instances_exist() {
 }
 
 #[test]
+fn a_later_round_gets_the_leased_value_that_an_earlier_one_has_sent() {
+    let text = r#"ephemeral "test_lookup" "password" { name = "password" }
+        resource "test_thing" "db" {; name = "db"; secret = ephemeral.test_lookup.password.answer; }
+        resource "test_thing" "client" {
+          for_each = toset([test_thing.db.id])
+          name     = "client"
+          secret   = ephemeral.test_lookup.password.answer
+        }"#;
+    let estate = folder(text);
+    has(&estate.ends(0, APPLY), "2 added");
+    assert_eq!(estate.asked("open").len(), 2, "only round 1 opens it");
+
+    let login =
+        r#"provider "test" {; alias = "in"; token = ephemeral.test_lookup.password.answer; }"#;
+    let estate = folder(&format!("{text};{login}"));
+    has(&estate.ends(1, APPLY), "also configures a provider");
+}
+
+#[test]
 fn a_terminal_asks_for_each_round() {
     for text in [OPERATOR, UNKNOWN_COUNT] {
         let (code, printed) = in_terminal(&folder(text), "yes\nyes\n");

@@ -156,9 +156,8 @@ impl Place {
         }
     }
 
-    /// Applies a text. Without the setting `rounds`, that takes one command for each round, until
-    /// one asks for the setting.
-    fn apply(&mut self, folder: &str, mut has_rounds: bool) -> Outcome {
+    /// Applies a text. Saved plans take one command for each round, until one can't be saved.
+    fn apply(&mut self, folder: &str, mut is_direct: bool) -> Outcome {
         let world = &self.world;
         world.write("main.tf", folder);
         world.write("passwords", "");
@@ -167,16 +166,16 @@ impl Place {
         }
 
         loop {
-            world.write("pravo.hcl", format!("rounds = {has_rounds}"));
-            let output = world.pravo(&["apply", "-auto-approve", "-allow-local-exec"]);
-            let printed = text(&output.stdout) + &text(&output.stderr);
-            if !has_rounds && printed.contains("one command has to apply this plan and the next") {
-                has_rounds = true;
-                continue;
+            if !is_direct {
+                let plan = world.pravo(&["plan", "-out=round"]);
+                is_direct = text(&plan.stderr).contains("one command has to apply this plan");
             }
+            let what = if is_direct { "-auto-approve" } else { "round" };
+            let output = world.pravo(&["apply", "-allow-local-exec", what]);
 
-            assert!(output.status.success(), "{folder}\n{printed}");
-            if has_rounds || !printed.contains("is known only after") {
+            let printed = text(&output.stdout) + &text(&output.stderr);
+            if !printed.contains("could not know all the work") {
+                assert!(output.status.success(), "{folder}\n{printed}");
                 return self.outcome();
             }
         }

@@ -127,6 +127,7 @@ fn the_resources_of_a_provider_that_only_the_apply_configures_are_named() {
         let printed = estate.ends(3, "apply p");
         let left = printed.lines().find(|it| it.contains("all the work: "));
         has(left.unwrap(), "space");
+        has(&estate.ends(3, "apply p"), "it has left work");
 
         estate.forget();
         estate.rules = json!([{"call": "read", "name": "space", "state": "null"}]);
@@ -147,6 +148,10 @@ fn nothing_is_left_if_the_apply_configures_the_provider_as_before() {
     let printed = estate.ends(0, &format!("{APPLY} -replace=terraform_data.script"));
     has(&printed, "not checked");
     assert!(!printed.contains("Round 2"), "{printed}");
+
+    estate.ends(0, "plan -replace=terraform_data.script -out p");
+    estate.ends(0, "apply p");
+    has(&estate.ends(0, "apply p"), "Nothing is left to do");
 }
 
 #[test]

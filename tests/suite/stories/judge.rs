@@ -294,14 +294,21 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
         .iter()
         .find(|it| it.attributes.slot().number == 0);
 
+    let exists = |resource: &Resource| {
+        let first_id = first.map_or("", |it| &it.attributes.id);
+        let wanted = seen.root.slots(resource, first_id);
+        wanted.iter().all(|it| slots.contains(it))
+            && !seen.history.relabelled.contains(&resource.number)
+    };
+
     outdated_output(seen, |output| {
         let number = output.trim_start_matches('o').parse().unwrap();
-        seen.root.resources.get(&number).is_some_and(|resource| {
-            let wanted = seen
-                .root
-                .slots(resource, first.map_or("", |it| &it.attributes.id));
-            wanted.iter().all(|it| slots.contains(it)) && !seen.history.relabelled.contains(&number)
-        })
+        let mut resources = seen.root.resources.values();
+
+        // In CUE, an output over the instances of a module counts as reading all that is in them.
+        let reads_all = seen.root.language == Language::Cue && seen.root.is_in_module(number);
+        seen.root.resources.get(&number).is_some_and(exists)
+            && (!reads_all || resources.all(|it| !seen.root.is_in_module(it.number) || exists(it)))
     })
 }
 
