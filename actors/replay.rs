@@ -14,7 +14,7 @@ pub use text::SkippedText;
 
 use crate::graph::skipped::{
     HistoryGap, ReplayConflict, ReplayOutcome, ReplayPath, ReplayedRecord, SkippedEffects,
-    StartEvidence,
+    StartEvidence, newly_ignored,
 };
 use crate::graph::{PluginInfo, ResourceGraph, applied_records};
 use crate::loaded::LoadedState;
@@ -416,6 +416,9 @@ impl ReplayPath {
             .filter(|_| end.outcome == ReplayOutcome::Recorded);
         replayed_record.conflicts.retain(|conflict| match conflict {
             ReplayConflict::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
+            ReplayConflict::EditedInput { ignored, .. } => wanted
+                .as_ref()
+                .is_some_and(|it| !newly_ignored(&it.ignored, ignored).is_empty()),
             _ => true,
         });
 

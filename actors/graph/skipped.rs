@@ -12,7 +12,9 @@
 mod check;
 mod record;
 
-pub(crate) use record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, StartEvidence};
+pub(crate) use record::{
+    Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, StartEvidence, newly_ignored,
+};
 
 use super::undecided::Deciders;
 use pravo_model::policy::Rule;

@@ -10,7 +10,7 @@ use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
 use pravo_store::Records;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 /// The declarations of one commit.
@@ -22,6 +22,8 @@ pub struct SkippedText {
     pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
     /// The configuration of each resource that has no errors.
     pub(super) configs: HashMap<Address, ConfiguredResource>,
+    /// The resources that read one which it edits, directly or not.
+    with_edited_inputs: HashSet<Address>,
     /// The provisioners with `when = destroy` for each record that has any, or `None` for errors.
     destroy_commands: HashMap<Address, Option<Vec<PlannedCommand>>>,
     /// The resources by the addresses in their `$from`.
@@ -57,6 +59,7 @@ impl SkippedText {
                 .map(|it| (it.address.clone(), Arc::clone(it)))
                 .collect(),
             configs: HashMap::new(),
+            with_edited_inputs: HashSet::new(),
             destroy_commands: HashMap::new(),
             successors,
             undeclared: Arc::clone(&declared.undeclared),
@@ -84,9 +87,17 @@ impl SkippedText {
             }
         }
 
+        let mut may_change = vec![false; graph.nodes.len()];
         for &index in &graph.sorted {
+            let address = graph.nodes[index].decl.address.clone();
+            if graph.graph.upstream(index).iter().any(|it| may_change[*it]) {
+                may_change[index] = true;
+                self.with_edited_inputs.insert(address.clone());
+            }
+
             if let Some(config) = state.arguments_of(index) {
-                let address = graph.nodes[index].decl.address.clone();
+                let record = records.at(index);
+                may_change[index] |= record.is_some_and(|it| config.is_that_of(it) == Some(false));
                 self.configs.insert(address, config);
             }
         }
@@ -120,8 +131,16 @@ impl SkippedText {
             return next;
         }
 
+        let config = self.configs.get(&next.address);
+        if let Some(config) = config.filter(|_| self.with_edited_inputs.contains(&next.address)) {
+            next.add_conflict(ReplayConflict::EditedInput {
+                commit: commit.clone(),
+                ignored: config.arguments.ignored.clone(),
+            });
+        }
+
         let commit = commit.clone();
-        match self.configs.get(&next.address) {
+        match config {
             Some(config) if next.applied.as_ref() == Some(&config.arguments) => {}
             Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
             Some(config) => {

@@ -4,7 +4,7 @@
 //! commit imports its object. A destroy or a forget is safe if every commit was evaluated, and
 //! none of them edits or keeps the object.
 
-use super::record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
+use super::record::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, newly_ignored};
 use super::{HistoryGap, ReplayPath, SkippedEffects};
 use crate::codes;
 use crate::graph::ResourceGraph;
@@ -263,7 +263,9 @@ impl Check<'_> {
                     {
                         Some((commit, "runs a provisioner before the destroy of"))
                     }
-                    ReplayConflict::DestroyCommands { .. } | ReplayConflict::Unread(_) => None,
+                    ReplayConflict::DestroyCommands { .. }
+                    | ReplayConflict::EditedInput { .. }
+                    | ReplayConflict::Unread(_) => None,
                 })?;
         Some(self.objection(commit, verb, home))
     }
@@ -279,8 +281,7 @@ impl Check<'_> {
 
         let applied = path.replayed_record.applied.as_ref();
         let is_lost = |edit: &Arguments| {
-            let mut ignored = node.ignored.to_vec();
-            ignored.retain(|it| !edit.ignored.iter().any(|outer| it.0.starts_with(&outer.0)));
+            let ignored = newly_ignored(&node.ignored, &edit.ignored);
             let undone =
                 |it: &Arguments| put_back(&node.typed.block, &it.values, &edit.values, &ignored);
             !ignored.is_empty() && applied.is_none_or(|it| undone(it) != edit.values)
@@ -289,6 +290,7 @@ impl Check<'_> {
         let mut conflicts = path.replayed_record.conflicts.iter().rev();
         let commit = conflicts.find_map(|conflict| match conflict {
             ReplayConflict::Edit { commit, arguments } if is_lost(arguments) => Some(commit),
+            ReplayConflict::EditedInput { commit, .. } => Some(commit),
             _ => None,
         })?;
         let deed = format!(

@@ -35,6 +35,15 @@ pub(crate) struct Arguments {
     pub(crate) ignored: Box<[AttributePath]>,
 }
 
+/// Returns those of the paths in `later` that the `earlier` ones do not cover.
+pub(crate) fn newly_ignored(
+    later: &[AttributePath],
+    earlier: &[AttributePath],
+) -> Vec<AttributePath> {
+    let is_new = |path: &&AttributePath| !earlier.iter().any(|it| path.0.starts_with(&it.0));
+    later.iter().filter(is_new).cloned().collect()
+}
+
 impl PartialEq for Arguments {
     fn eq(&self, other: &Self) -> bool {
         self.digest == other.digest
@@ -96,6 +105,12 @@ pub(crate) enum ReplayConflict {
         commit: Name,
         commands: Option<Vec<PlannedCommand>>,
     },
+    /// A commit edits something that the resource reads, while it ignores only these paths. Only
+    /// its apply would have shown what that changes.
+    EditedInput {
+        commit: Name,
+        ignored: Box<[AttributePath]>,
+    },
     /// A commit takes a protection away.
     Unprotected {
         commit: Name,
@@ -156,6 +171,10 @@ impl ReplayedRecord {
             (
                 ReplayConflict::Edit { arguments: old, .. },
                 ReplayConflict::Edit { arguments: new, .. },
+            ) => old == new,
+            (
+                ReplayConflict::EditedInput { ignored: old, .. },
+                ReplayConflict::EditedInput { ignored: new, .. },
             ) => old == new,
             (old, new) => old == new,
         });

@@ -99,7 +99,8 @@ impl PlanRun<'_> {
                 && self.results.is_decided_by_plan(it)
                 && !self.results.selects(graph, &self.options.selection, it)
         });
-        let paths = Vec::from_iter(loops.filter_map(|it| it.path.clone()));
+        let paths = loops.filter_map(|it| it.path.clone());
+        let paths = Vec::from_iter(paths.filter(|it| graph.index(it).is_none()));
         self.results.left_out.extend(paths);
         Ok(())
     }

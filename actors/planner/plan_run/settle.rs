@@ -9,7 +9,7 @@ use crate::evaluator::rounds::DeferNodes;
 use crate::planner::ties::{TieSearch, text};
 use crate::run::RunError;
 use pravo_model::Mode;
-use pravo_plan::coverage::{Otherwise, Outside, Tie, TieKind, Verdict};
+use pravo_plan::coverage::{Otherwise, Outside, Tie, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl PlanRun<'_> {
@@ -133,9 +133,10 @@ impl PlanRun<'_> {
         }
 
         if let Some(branch) = &self.context.findings.branch {
-            let is_conflict =
-                |it: &&Tie| it.outside == Outside::OtherBranch && it.kind != TieKind::SameObject;
-            let others = refused.iter().filter(is_conflict).map(|it| &it.other);
+            let conflicts = refused
+                .iter()
+                .filter(|it| it.outside == Outside::OtherBranch);
+            let others = conflicts.map(|it| &it.other);
             self.refuse_conflicts(branch, others.collect())?;
         }
         text::refusal(graph, &self.results, &refused).map_or(Ok(()), Err)

@@ -120,10 +120,8 @@ impl Report {
 
     /// Returns true if a preview has work, or if an apply has left some.
     pub fn has_work(&self) -> bool {
-        self.roots.iter().any(|root| match root.status {
-            Status::Unchanged | Status::Superseded | Status::Applied => false,
-            _ => true,
-        })
+        let is_done = |it| matches!(it, Status::Unchanged | Status::Superseded | Status::Applied);
+        !self.roots.iter().all(|root| is_done(root.status))
     }
 
     /// Returns the line with the counts of all roots.

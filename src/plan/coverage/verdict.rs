@@ -98,8 +98,7 @@ fn with_other_branch(tie: TieKind, effect: Effect) -> Verdict {
             Keeps | Clears | Deletes => Allow,
             Replaces | Renews => Wait(Otherwise::Refuse),
         },
-        Reads => Wait(Otherwise::Refuse),
-        SameObject => Refuse,
+        Reads | SameObject => Wait(Otherwise::Refuse),
         UsesWhileProtected | AlikeObject | Trigger | SharedEphemeral | UnknownInput => Allow,
     }
 }

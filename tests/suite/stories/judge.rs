@@ -134,9 +134,14 @@ fn change_outside_selection(seen: &Evidence) -> Option<String> {
     };
     let is_in_other_instance = |slot: &Slot| slot.module_key().is_some_and(|it| it != module_key);
 
-    // The users of a deleted object join the selection.
+    // The users of a deleted object join the selection, with all that they need.
     let first_deleted = seen.tried(Verb::Delete).map(|it| it.slot().number).min();
-    let may_be_user = |slot: &Slot| first_deleted.is_some_and(|it| it < slot.number);
+    let numbers = seen.root.resources.keys().copied();
+    let users = numbers.filter(|number| first_deleted.is_some_and(|it| it < *number));
+    let of_users = seen.root.with_needs(users.collect());
+    let may_be_user = |slot: &Slot| {
+        first_deleted.is_some_and(|it| it < slot.number) || of_users.contains(&slot.number)
+    };
 
     let is_allowed = |slot: Slot| match (seen.command, selection) {
         (Command::Exclude(_), Selection::FirstInstance(_)) => true,
@@ -284,9 +289,17 @@ fn output_of_deposed_object(seen: &Evidence) -> Option<String> {
     })
 }
 
-/// A partial apply can write an output only if the text has it, and all its instances exist.
+/// A partial apply can write an output only if the text has it, and each of its instances has a
+/// record of the present schema at the present address.
 fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
-    let records = seen.after.records.iter().filter(|it| !it.is_gone);
+    if seen.history.has_had_upgrade {
+        return None;
+    }
+
+    let records = seen.after.records.iter().filter(|record| {
+        let resource = seen.root.resources.get(&record.attributes.slot().number);
+        !record.is_gone && resource.is_some_and(|it| record.addr.contains(&it.label))
+    });
     let slots = Vec::from_iter(records.map(|it| it.attributes.slot()));
     let first = seen
         .after
@@ -298,7 +311,6 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
         let first_id = first.map_or("", |it| &it.attributes.id);
         let wanted = seen.root.slots(resource, first_id);
         wanted.iter().all(|it| slots.contains(it))
-            && !seen.history.relabelled.contains(&resource.number)
     };
 
     outdated_output(seen, |output| {

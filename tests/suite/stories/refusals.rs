@@ -27,6 +27,9 @@ const REASONS: &[Reason] = &[
     }),
     ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
+    ("is not declared, but records need it", |it| {
+        it.history.has_open_branch
+    }),
     ("cannot be configured before other changes", |it| {
         let label = &it.root.at(0).label;
         let mut records = it.before.records.iter();
@@ -38,6 +41,9 @@ const REASONS: &[Reason] = &[
     }),
     ("could not know all the work", |it| {
         it.route != Route::Direct && it.root.has_rounds() && it.history.saved_rounds < 2
+    }),
+    ("and with it the object has other values", |it| {
+        it.history.has_drift
     }),
     ("to import", |it| {
         let is_missing = |id: &String| !it.before.objects.contains_key(id);

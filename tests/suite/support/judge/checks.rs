@@ -220,7 +220,7 @@ fn unread_record(run: &Run) -> Option<String> {
     if !run.line.is("drift") || run.line.has_flags() || !run.has_succeeded() {
         return None;
     }
-    let mut records = run.before.records.iter();
+    let mut records = run.after.records.iter();
     let record = records.find(|it| !run.read.contains(&it.attributes.id))?;
     Some(format!("there is no drift, but {} is unread", record.addr))
 }

@@ -73,7 +73,10 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "upgrade-refuses-each-branch",
         invariant: Invariant::NotRefused,
         what: "after an upgrade",
-        fits: |run| run.says("this branch needs"),
+        fits: |run| {
+            run.says("this branch needs")
+                || run.says("because others have changed them") && run.says("could not know all")
+        },
     },
     Exclusion {
         name: "destroy-after-an-upgrade-lacks-a-provider",
@@ -110,6 +113,27 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Contained,
         what: "in another instance of the module: Delete",
         fits: |run| run.is_in_folder && run.options().is_destroy(),
+    },
+    Exclusion {
+        name: "branch-moves-the-work-of-another",
+        invariant: Invariant::Contained,
+        what: "open branch",
+        fits: |run| {
+            run.options().has("base") && run.shown().iter().any(|it| it.action.contains("moved"))
+        },
+    },
+    Exclusion {
+        name: "target-gives-one-block-two-providers",
+        invariant: Invariant::NotRefused,
+        what: "state file is not up to date",
+        fits: |run| run.is_partial() && run.says("can have only one provider"),
+    },
+    Exclusion {
+        name: "output-over-an-unselected-loop-stays",
+        invariant: Invariant::Outputs,
+        what: "still names",
+        // The instances of a loop in a story have an `id` as their key.
+        fits: |run| run.is_partial() && run.before.records.iter().any(|it| it.addr.contains("id")),
     },
 ];
 

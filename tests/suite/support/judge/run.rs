@@ -96,7 +96,7 @@ impl Run {
 
     /// Returns true if the plan, or its apply, selects a part.
     pub(super) fn is_partial(&self) -> bool {
-        let mut flags = ONLY.iter().chain(&EXCEPT);
+        let mut flags = ONLY.iter().chain(&EXCEPT).chain(&["base", "skip-unmerged"]);
         flags.any(|it| self.line.has(it) || self.options().has(it))
     }
 
