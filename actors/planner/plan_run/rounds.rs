@@ -80,16 +80,45 @@ impl PlanRun<'_> {
         let graph = Arc::clone(&self.context.graph);
         self.results.deciders.add(&graph.undecided.containers);
         self.select()?;
+
         let deciders = self.results.deciders.all();
         let needed = graph
             .graph
             .needed(deciders.filter_map(|node| graph.index(node)));
-        let has_values = |at: usize| !self.is_left_out(at) || self.is_read_as_recorded(at);
+        let has_values =
+            |at: usize| self.answered[at] || !self.is_left_out(at) || self.is_read_as_recorded(at);
         let is_possible = |at: usize| !graph.undecided.holds(at) && has_values(at);
         let is_new = |at: usize| needed[at] && !self.answered[at] && is_possible(at);
+        if !(0..needed.len()).any(is_new) {
+            return Ok(self.round_for_outputs());
+        }
+
         let is_wanted = |at: usize| needed[at] || self.answered[at] || round >= NARROW_ROUNDS;
         let scope = (0..needed.len()).map(|at| is_wanted(at) && is_possible(at));
-        Ok((0..needed.len()).any(is_new).then(|| scope.collect()))
+        Ok(Some(scope.collect()))
+    }
+
+    /// Returns a round that decides the unselected loops which outputs read, by the records. Such
+    /// an output may also name an object that the plan destroys.
+    ///
+    /// It comes last, when no further loop can add to the selection.
+    fn round_for_outputs(&self) -> Option<Vec<bool>> {
+        let graph = &self.context.graph;
+        let is_recorded = |node: &Address| {
+            let record = self.results.records.get(node);
+            record.is_some_and(|it| !it.gone)
+        };
+        let containers = graph.undecided.containers.iter();
+        let deciders = containers
+            .filter(|it| !it.outputs.is_empty() && !self.options.destroys())
+            .flat_map(|it| &it.waits_for)
+            .filter(|node| self.results.left_out.contains(*node) && is_recorded(node))
+            .filter_map(|node| graph.index(node))
+            .filter(|at| !self.answered[*at] && !graph.undecided.holds(*at));
+
+        let answered = (0..self.answered.len()).filter(|at| self.answered[*at]);
+        let scope = graph.graph.needed(answered.chain(deciders));
+        (scope != self.answered).then_some(scope)
     }
 
     /// Forgets all that was planned, because a read found that a deciding value has changed, or

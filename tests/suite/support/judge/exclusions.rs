@@ -128,13 +128,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         what: "state file is not up to date",
         fits: |run| run.is_partial() && run.says("can have only one provider"),
     },
-    Exclusion {
-        name: "output-over-an-unselected-loop-stays",
-        invariant: Invariant::Outputs,
-        what: "still names",
-        // The instances of a loop in a story have an `id` as their key.
-        fits: |run| run.is_partial() && run.before.records.iter().any(|it| it.addr.contains("id")),
-    },
 ];
 
 /// Returns the name of the open bug that explains a violation.
