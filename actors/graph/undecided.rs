@@ -178,6 +178,11 @@ impl UndecidedContainers {
         self.paths.around(address).next().is_some()
     }
 
+    /// Returns true if an open container lies around, at or below an address.
+    pub(crate) fn is_near(&self, address: &Address) -> bool {
+        self.paths.near(address).next().is_some()
+    }
+
     /// Returns true if an undeclared record has to stay: an open container may declare its
     /// resource, its new address, an import of its object, or the provider instance that would
     /// delete it.

@@ -65,6 +65,7 @@ impl Selector<'_> {
             // nor is one whose instances are not known yet.
             // An earlier round may have destroyed or moved all that it has selected.
             if containers.is_empty()
+                && !self.context.graph.undecided.is_near(name)
                 && below.clone().next().is_none()
                 && moved.clone().next().is_none()
                 && self.options.earlier.revisions.is_empty()

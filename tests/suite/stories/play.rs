@@ -128,7 +128,11 @@ impl Player {
 
         self.history.is_main_applied = code == Some(0) && step.command.is_whole();
         self.history.has_skipped_commit |= !self.history.is_main_applied;
-        if self.history.is_main_applied && !self.history.has_open_branch && self.has_applied {
+
+        // `-skip-unmerged` may have left a rename to a branch, so the old names are still needed.
+        let may_have_left_work =
+            self.history.has_open_branch || step.command == Command::SkipUnmerged;
+        if self.history.is_main_applied && !may_have_left_work && self.has_applied {
             self.root.tidy_up();
             self.history.relabelled.clear();
         }
