@@ -11,14 +11,11 @@ use serde::{Deserialize, Serialize};
 pub struct Conventions {
     /// Says how references to a node are resolved, unless the node has a rule of its own.
     pub dependents_see: NodeView,
-    /// True if a value may be a secret although no schema and no ephemeral value says so.
-    pub may_have_secrets: bool,
-    /// True if the second opinion can evaluate some addresses without the rest.
-    pub can_confirm_a_part: bool,
+    /// True if a part of the root is written in HCL. That can make a value sensitive without a
+    /// schema, and it is evaluated as a whole, without a cache.
+    pub contains_hcl: bool,
     /// The part of a test that the root is loaded for, if any.
     pub test: Option<TestPhase>,
-    /// True if later plans can reuse what an evaluation has found.
-    pub caches_evaluation: bool,
     /// True if a plan records the time of a read even where no refresh age will use it.
     pub records_every_read: bool,
     /// True if `-refresh=all` also starts the providers that no node needs.
@@ -87,12 +84,15 @@ impl Conventions {
         self.test.is_some_and(|it| it != TestPhase::Run)
     }
 
+    /// Returns true if later plans can reuse what an evaluation has found.
+    pub fn caches_evaluation(&self) -> bool {
+        !self.contains_hcl && self.test.is_none()
+    }
+
     /// The rules of a root in CUE that calls no Terraform module.
     pub const CUE: Self = Self {
         dependents_see: NodeView::Text,
-        may_have_secrets: false,
-        can_confirm_a_part: true,
-        caches_evaluation: true,
+        contains_hcl: false,
         records_every_read: true,
         test: None,
         starts_unused_providers: true,
@@ -116,18 +116,14 @@ impl Conventions {
 
     /// The rules of a root in CUE that calls some.
     pub const CUE_WITH_CALLS: Self = Self {
-        may_have_secrets: true,
-        can_confirm_a_part: false,
-        caches_evaluation: false,
+        contains_hcl: true,
         ..Self::CUE
     };
 
     /// The rules of a Terraform folder.
     pub const FOLDER: Self = Self {
         dependents_see: NodeView::Object,
-        may_have_secrets: true,
-        can_confirm_a_part: false,
-        caches_evaluation: false,
+        contains_hcl: true,
         records_every_read: false,
         test: None,
         starts_unused_providers: false,

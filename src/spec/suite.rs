@@ -44,7 +44,6 @@ impl Setup {
     /// Gives the mocked nodes their provider instances.
     pub(crate) fn adjust(&self, declared: &mut Declarations) {
         declared.conventions.starts_unused_providers = false;
-        declared.conventions.caches_evaluation = false;
         declared.conventions.test = Some(self.phase);
         declared.settings.state = crate::Settings::default().state;
 

@@ -62,7 +62,7 @@ impl EvalState {
     pub(super) fn inputs(&self, index: usize) -> Option<InputDigest> {
         let node = &self.graph.nodes[index];
         let mut upstream = self.graph.graph.upstream(index).iter();
-        if !self.graph.conventions.caches_evaluation
+        if !self.graph.conventions.caches_evaluation()
             || self
                 .graph
                 .ephemerals

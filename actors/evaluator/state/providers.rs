@@ -224,7 +224,7 @@ impl EvalState {
         config: &Data,
     ) -> Result<(Data, Vec<AttributePath>), SpecErrors> {
         let mut secrets = Vec::new();
-        if self.graph.conventions.may_have_secrets || self.graph.ephemerals.configure(key) {
+        if self.graph.conventions.contains_hcl || self.graph.ephemerals.configure(key) {
             secrets = self.spec.language()?.provider_secrets(key);
         }
 

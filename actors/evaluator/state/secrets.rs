@@ -36,7 +36,7 @@ impl SecretFlow {
     /// Looks for sensitive variables and schemas in the graph of a round.
     pub(super) fn add_sources(&mut self, graph: &ResourceGraph) {
         let mut providers = graph.instances.values();
-        self.has_sources |= graph.conventions.may_have_secrets
+        self.has_sources |= graph.conventions.contains_hcl
             || !graph.with_secrets.is_empty()
             || !graph.ephemerals.list.is_empty()
             || providers.any(|instance| instance.config.has_secrets);

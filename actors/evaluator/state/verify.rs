@@ -77,7 +77,7 @@ impl EvalState {
         let is_about_all = to_verify.has_all_nodes
             || !to_verify.outputs.is_empty()
             || !graph.undecided.containers.is_empty();
-        if is_about_all || !graph.conventions.can_confirm_a_part {
+        if is_about_all || graph.conventions.contains_hcl {
             return None;
         }
 
