@@ -49,8 +49,6 @@ pub struct Conventions {
     /// True if an object is destroyed through any provider instance that has its recorded
     /// configuration, even if the recorded one is still declared, or another has just read it.
     pub substitutes_instances: bool,
-    /// True if `-only` with a deleted resource may also destroy the resources that use it.
-    pub destroys_unnamed_users: bool,
     /// True if a function such as `timestamp` is unknown in every plan.
     pub has_impure_functions: bool,
     /// The language of the root, for the words of messages.
@@ -109,7 +107,6 @@ impl Conventions {
         drops_needless_replacements: true,
         counts_harmless_drift: false,
         substitutes_instances: true,
-        destroys_unnamed_users: true,
         has_impure_functions: false,
         syntax: Syntax::Cue,
     };
@@ -140,7 +137,6 @@ impl Conventions {
         drops_needless_replacements: false,
         counts_harmless_drift: true,
         substitutes_instances: false,
-        destroys_unnamed_users: false,
         has_impure_functions: true,
         syntax: Syntax::Terraform,
     };

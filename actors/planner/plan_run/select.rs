@@ -41,8 +41,7 @@ impl PlanRun<'_> {
     /// Selects the part that `-only` or `-except` asks for.
     fn select_named(&mut self) -> Result<(), RunError> {
         let is_only = matches!(self.options.selection, Selection::Only(_));
-        let conventions = self.context.graph.conventions;
-        if is_only && !self.options.destroys() && !conventions.destroys_unnamed_users {
+        if is_only && !self.options.destroys() {
             let selector = self.selector();
             self.unnamed = selector.unselected(&selector.needs_without_users(), |_| true)?;
         }
