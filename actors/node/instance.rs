@@ -108,9 +108,7 @@ async fn declared_for(
 
     let mut alike = alike_instances(context, record).await;
     if may_stand_in(record, &alike, by_key.is_some()) {
-        let conventions = context.graph.conventions;
-        let is_doubtful = by_key.as_ref().is_some_and(ProviderNow::is_known);
-        if is_doubtful && !conventions.substitutes_instances {
+        if by_key.as_ref().is_some_and(ProviderNow::is_known) {
             return Err(reconfigured(record, &alike[0], &context.graph.spelling));
         }
         return Ok(alike.pop());

@@ -46,9 +46,6 @@ pub struct Conventions {
     pub drops_needless_replacements: bool,
     /// True if the summary of a plan tells apart the drift that leads to no change.
     pub counts_harmless_drift: bool,
-    /// True if an object is destroyed through any provider instance that has its recorded
-    /// configuration, even if the recorded one is still declared, or another has just read it.
-    pub substitutes_instances: bool,
     /// True if a function such as `timestamp` is unknown in every plan.
     pub has_impure_functions: bool,
     /// The language of the root, for the words of messages.
@@ -106,7 +103,6 @@ impl Conventions {
         always_reads_data: false,
         drops_needless_replacements: true,
         counts_harmless_drift: false,
-        substitutes_instances: true,
         has_impure_functions: false,
         syntax: Syntax::Cue,
     };
@@ -136,7 +132,6 @@ impl Conventions {
         always_reads_data: true,
         drops_needless_replacements: false,
         counts_harmless_drift: true,
-        substitutes_instances: false,
         has_impure_functions: true,
         syntax: Syntax::Terraform,
     };

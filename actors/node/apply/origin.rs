@@ -27,8 +27,7 @@ impl Run<'_> {
         let change = &target.change;
         let is_found_elsewhere =
             change.refreshed && change.reasons.contains(&Reason::ProviderConfigChanged);
-        let substitutes = self.context.graph.conventions.substitutes_instances;
-        if is_found_elsewhere && target.is_replaced() && !substitutes {
+        if is_found_elsewhere && target.is_replaced() {
             return Box::pin(self.follow_refresh(&resource_type.provider_key)).await;
         }
         if stored.origin.provider_key != resource_type.provider_key {
