@@ -46,8 +46,6 @@ pub struct Conventions {
     pub drops_needless_replacements: bool,
     /// True if the summary of a plan tells apart the drift that leads to no change.
     pub counts_harmless_drift: bool,
-    /// True if a function such as `timestamp` is unknown in every plan.
-    pub has_impure_functions: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -103,7 +101,6 @@ impl Conventions {
         always_reads_data: false,
         drops_needless_replacements: true,
         counts_harmless_drift: false,
-        has_impure_functions: false,
         syntax: Syntax::Cue,
     };
 
@@ -132,7 +129,6 @@ impl Conventions {
         always_reads_data: true,
         drops_needless_replacements: false,
         counts_harmless_drift: true,
-        has_impure_functions: true,
         syntax: Syntax::Terraform,
     };
 }

@@ -142,7 +142,6 @@ impl EvalState {
         let is_never_known = is_unknown
             && !lacks_ephemeral
             && instance.dependencies.is_empty()
-            && self.graph.conventions.has_impure_functions
             && !self.has_planned_outputs();
 
         let summary = if is_never_known {
