@@ -24,8 +24,6 @@ pub struct Conventions {
     pub warns_of_rotation: bool,
     /// True if a plan refreshes what depends on the clock, on the disk, or on an edited file.
     pub sees_local_changes: bool,
-    /// True if the name of a login's session is no part of a provider's digest.
-    pub ignores_session_labels: bool,
     /// True if a minimal refresh that reads most resources says why.
     pub explains_wide_refresh: bool,
     /// True if the refresh age of the root holds for data sources too. One that reads a file of the
@@ -91,7 +89,6 @@ impl Conventions {
         starts_unused_providers: true,
         warns_of_rotation: true,
         sees_local_changes: false,
-        ignores_session_labels: false,
         explains_wide_refresh: false,
         age_covers_data_sources: true,
         replaces_groups: true,
@@ -119,7 +116,6 @@ impl Conventions {
         starts_unused_providers: false,
         warns_of_rotation: false,
         sees_local_changes: true,
-        ignores_session_labels: true,
         explains_wide_refresh: true,
         age_covers_data_sources: false,
         replaces_groups: false,

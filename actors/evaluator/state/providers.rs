@@ -173,9 +173,7 @@ impl EvalState {
             return Ok(None);
         }
 
-        if self.graph.conventions.ignores_session_labels {
-            clear_session_labels(block.object_schema(), &mut rest);
-        }
+        clear_session_labels(block.object_schema(), &mut rest);
         let digest = hash::provider_config(&rest, block)
             .map_err(|problem| {
                 SpecErrors::one(format!(
