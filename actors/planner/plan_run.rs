@@ -296,7 +296,7 @@ impl<'a> PlanRun<'a> {
         let transaction = context.transaction(&txn, kind).on_trunk(trunk);
 
         // An apply may plan several times. `-replace` must not replace its object in each round.
-        let mut replaced = requests::replaced(&options.replace, &context.graph, &records);
+        let mut replaced = options.replace.clone();
         replaced.retain(|it| !options.earlier.revisions.contains_key(it));
         let request = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = replaced.iter().map(request).collect();

@@ -29,8 +29,6 @@ pub struct Conventions {
     /// True if the refresh age of the root holds for data sources too. One that reads a file of the
     /// checkout would then hide an edit.
     pub age_covers_data_sources: bool,
-    /// True if `-replace` may name a module or a block, and so all that is in it.
-    pub replaces_groups: bool,
     /// True if a plan leaves out a data source whose new answer nothing uses.
     pub hides_unused_answers: bool,
     /// True if a plan leaves its refreshes, moves and imports to the apply, and writes nothing
@@ -91,7 +89,6 @@ impl Conventions {
         sees_local_changes: false,
         explains_wide_refresh: false,
         age_covers_data_sources: true,
-        replaces_groups: true,
         hides_unused_answers: false,
         carries_writes: false,
         hides_default_age: false,
@@ -118,7 +115,6 @@ impl Conventions {
         sees_local_changes: true,
         explains_wide_refresh: true,
         age_covers_data_sources: false,
-        replaces_groups: false,
         hides_unused_answers: true,
         carries_writes: true,
         hides_default_age: true,

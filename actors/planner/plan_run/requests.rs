@@ -2,38 +2,8 @@
 
 use super::PlanRun;
 use super::moves::Move;
-use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
-use pravo_store::Records;
-
-/// Returns the resources that `-replace` names. Where the language allows it, a module or a loop
-/// stands for those in it.
-pub(super) fn replaced(
-    names: &[Address],
-    graph: &ResourceGraph,
-    records: &Records,
-) -> Vec<Address> {
-    if !graph.conventions.replaces_groups {
-        return names.to_vec();
-    }
-
-    let is_declared =
-        |at: &Address| graph.index(at).is_some() || graph.undecided.contains(at.as_str());
-    let mut all = Vec::new();
-    for name in names {
-        let resources = records.values().filter(|it| it.mode == Mode::Managed);
-        let addresses = resources.map(|record| &record.addr);
-        let below = addresses.filter(|at| at.is_in(name.as_str()) && is_declared(at));
-        let mut below = Vec::from_iter(below.cloned());
-        below.sort();
-        if below.is_empty() {
-            below.push(name.clone());
-        }
-        all.extend(below);
-    }
-    all
-}
 
 impl PlanRun<'_> {
     /// Checks all requests, then moves the records.
@@ -85,7 +55,7 @@ impl PlanRun<'_> {
     fn is_group(&self, name: &Address) -> bool {
         let graph = &self.context.graph;
         let mut addresses = graph.nodes.iter().map(|node| &node.decl.address);
-        !graph.conventions.replaces_groups && addresses.any(|it| it.is_in(name.as_str()))
+        addresses.any(|it| it.is_in(name.as_str()))
     }
 
     /// Fails if a resource that is to be replaced was left as it is.
