@@ -124,11 +124,7 @@ pub(super) async fn gather(
     ));
     warnings.extend(announce::warnings(results));
     warnings.extend(minimal_refresh::unseen_providers(graph, results, &changes));
-    if graph.conventions.explains_wide_refresh
-        && options.refresh == Refresh::Age
-        && options.goal == RunGoal::Match
-        && !options.full
-    {
+    if options.refresh == Refresh::Age && options.goal == RunGoal::Match && !options.full {
         warnings.extend(minimal_refresh::wide_refresh(
             graph,
             results,

@@ -24,8 +24,6 @@ pub struct Conventions {
     pub warns_of_rotation: bool,
     /// True if a plan refreshes what depends on the clock, on the disk, or on an edited file.
     pub sees_local_changes: bool,
-    /// True if a minimal refresh that reads most resources says why.
-    pub explains_wide_refresh: bool,
     /// True if the refresh age of the root holds for data sources too. One that reads a file of the
     /// checkout would then hide an edit.
     pub age_covers_data_sources: bool,
@@ -87,7 +85,6 @@ impl Conventions {
         starts_unused_providers: true,
         warns_of_rotation: true,
         sees_local_changes: false,
-        explains_wide_refresh: false,
         age_covers_data_sources: true,
         hides_unused_answers: false,
         carries_writes: false,
@@ -113,7 +110,6 @@ impl Conventions {
         starts_unused_providers: false,
         warns_of_rotation: false,
         sees_local_changes: true,
-        explains_wide_refresh: true,
         age_covers_data_sources: false,
         hides_unused_answers: true,
         carries_writes: true,
