@@ -32,8 +32,6 @@ pub struct Conventions {
     /// True if a plan leaves its refreshes, moves and imports to the apply, and writes nothing
     /// itself. A move or an import then counts as a change.
     pub carries_writes: bool,
-    /// True if reasons mention a refresh age only where the root sets one.
-    pub hides_default_age: bool,
     /// True if `-refresh=false` still reads data sources.
     pub always_reads_data: bool,
     /// True if an apply keeps an object whose replacement turns out needless once all is known.
@@ -88,7 +86,6 @@ impl Conventions {
         age_covers_data_sources: true,
         hides_unused_answers: false,
         carries_writes: false,
-        hides_default_age: false,
         always_reads_data: false,
         drops_needless_replacements: true,
         counts_harmless_drift: false,
@@ -113,7 +110,6 @@ impl Conventions {
         age_covers_data_sources: false,
         hides_unused_answers: true,
         carries_writes: true,
-        hides_default_age: true,
         always_reads_data: true,
         drops_needless_replacements: false,
         counts_harmless_drift: true,

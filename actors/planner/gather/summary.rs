@@ -39,8 +39,7 @@ pub(super) fn count(
         left: left(graph, results, input, &work.postponed),
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == RunGoal::RefreshOnly,
-        lacks_refresh_age: graph.conventions.hides_default_age
-            && *graph.default_age == Age::Always
+        lacks_refresh_age: *graph.default_age == Age::Always
             && graph.nodes.iter().all(|node| *node.age == Age::Always),
         ..Summary::default()
     };
