@@ -424,7 +424,8 @@ pub(crate) struct GraphNode {
     pub(crate) typed: Arc<TypedSchema>,
     /// The paths in `ignore_changes`.
     pub(crate) ignored: Box<[AttributePath]>,
-    ignore_rule: IgnoreRule,
+    /// Says how references to it are resolved, and so by which language's rules it is applied.
+    pub(crate) view: NodeView,
     /// Its refresh age.
     pub(crate) age: Arc<Age>,
     /// True if that age is set on the node, and not only in `$settings`.
@@ -462,7 +463,10 @@ impl GraphNode {
         DesiredConfig {
             config,
             ignored: &self.ignored,
-            rule: self.ignore_rule,
+            rule: match self.view {
+                NodeView::Text => IgnoreRule::Cue,
+                NodeView::Object => IgnoreRule::Terraform,
+            },
             anew,
         }
     }
@@ -532,13 +536,8 @@ fn declared_nodes(
         };
 
         let view = decl.extras.dependents_see;
-        let ignore_rule = match view.unwrap_or(declared.conventions.dependents_see) {
-            NodeView::Text => IgnoreRule::Cue,
-            NodeView::Object => IgnoreRule::Terraform,
-        };
-
         nodes.push(GraphNode {
-            ignore_rule,
+            view: view.unwrap_or(declared.conventions.dependents_see),
             // The digest only decides on a refresh, which such a node gets anyway.
             tracks_files: sees_local_changes && !is_always_read,
             dependencies: declared.dependencies_at(index).into(),

@@ -34,8 +34,6 @@ pub struct Conventions {
     pub carries_writes: bool,
     /// True if `-refresh=false` still reads data sources.
     pub always_reads_data: bool,
-    /// True if an apply keeps an object whose replacement turns out needless once all is known.
-    pub drops_needless_replacements: bool,
     /// True if the summary of a plan tells apart the drift that leads to no change.
     pub counts_harmless_drift: bool,
     /// The language of the root, for the words of messages.
@@ -87,7 +85,6 @@ impl Conventions {
         hides_unused_answers: false,
         carries_writes: false,
         always_reads_data: false,
-        drops_needless_replacements: true,
         counts_harmless_drift: false,
         syntax: Syntax::Cue,
     };
@@ -111,7 +108,6 @@ impl Conventions {
         hides_unused_answers: true,
         carries_writes: true,
         always_reads_data: true,
-        drops_needless_replacements: false,
         counts_harmless_drift: true,
         syntax: Syntax::Terraform,
     };

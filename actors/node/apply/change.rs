@@ -23,6 +23,7 @@ use pravo_model::{Action as LoggedAction, Data, Operation, Record};
 use pravo_plan::{Action, ReplaceOrder};
 use pravo_provider::ApplyRequest;
 use pravo_provider::contract::check_result;
+use pravo_spec::NodeView;
 use pravo_store::Versioned;
 
 /// The values from which an object is created or updated.
@@ -468,8 +469,9 @@ impl Run<'_> {
         };
 
         let tainted = self.work.target.planned_state.tainted;
-        let is_forced =
-            self.is_forced() || !self.context.graph.conventions.drops_needless_replacements;
+
+        // OpenTofu replaces whatever it has planned to, and its provisioners rely on that.
+        let is_forced = self.is_forced() || node.view == NodeView::Object;
         let proposed = client
             .propose(prior, tainted, node.wants(&config, is_forced))
             .await;

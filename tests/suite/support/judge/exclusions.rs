@@ -85,12 +85,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.line.is_destroy() && run.says("cannot be configured before"),
     },
     Exclusion {
-        name: "called-module-drops-a-planned-replacement",
-        invariant: Invariant::Announced,
-        what: "not replaced as planned",
-        fits: |run| !run.is_in_folder,
-    },
-    Exclusion {
         name: "branch-takes-a-value-out-of-an-output",
         invariant: Invariant::Outputs,
         what: "has lost",
