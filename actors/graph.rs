@@ -27,7 +27,7 @@ pub use skipped::{HistoryGap, SkippedEffects};
 
 use crate::run::RunError;
 use ephemerals::Ephemerals;
-use pravo_model::diagnostic::{few, with_version};
+use pravo_model::diagnostic::with_version;
 use pravo_model::{
     Address, AttributePath, Data, LockFamilies, Mode, Record, RecordedLifecycle, Spelling,
 };
@@ -41,6 +41,7 @@ use pravo_spec::{
     ProviderDecl, Specified, Undeclared,
 };
 use pravo_store::Records;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use undecided::UndecidedContainers;
@@ -148,11 +149,7 @@ impl ResourceGraph {
         let instances = provider_instances(declared, &installed, &spelling)?;
         let outputs = declared.outputs.clone();
 
-        let mut warnings = declared.warnings.clone();
-        if conventions.warns_of_rotation {
-            warnings.extend(unwatched_rotations(&nodes));
-        }
-
+        let warnings = declared.warnings.clone();
         let mut undecided = UndecidedContainers::new(spec, &graph, &outputs, records, &schemas);
 
         // A record that moves into an undecided loop has no node yet, and must not be destroyed.
@@ -432,6 +429,8 @@ pub(crate) struct GraphNode {
     pub(crate) own_age: bool,
     /// True if its record keeps a digest of the files that its configuration names.
     pub(crate) tracks_files: bool,
+    /// The argument that this digest leaves out, because it names what the node writes.
+    untracked_argument: Option<&'static str>,
 }
 
 /// The configuration that an object should have.
@@ -458,6 +457,17 @@ impl<'a> DesiredConfig<'a> {
 }
 
 impl GraphNode {
+    /// Returns the part of a configuration in which the names of files count.
+    pub(crate) fn tracked_part<'a>(&self, config: &'a Data) -> Cow<'a, Data> {
+        let mut part = Cow::Borrowed(config);
+        if let Some(argument) = self.untracked_argument
+            && let Data::Map(entries) = part.to_mut()
+        {
+            entries.insert(argument, Data::Null);
+        }
+        part
+    }
+
     /// Combines a configuration with the node's ignored paths.
     pub(crate) fn wants<'a>(&'a self, config: &'a Data, anew: bool) -> DesiredConfig<'a> {
         DesiredConfig {
@@ -517,12 +527,15 @@ fn declared_nodes(
 
     for (index, decl) in declared.nodes.iter().enumerate() {
         let typed = find_type(decl, installed, schemas, spelling)?;
-        let sees_local_changes =
+        let type_name = &decl.resource_type.type_name;
+        let checks_written_files =
             declared.conventions.sees_local_changes || decl.extras.sees_local_changes;
         let mut own_age = decl.extras.refresh.as_ref().map(age);
 
-        // A generated file is missing in each fresh checkout, and a certificate expires by itself.
-        if sees_local_changes && known_types::changes_by_itself(&decl.resource_type.type_name) {
+        // A certificate expires by itself, and a generated file is missing in each fresh checkout.
+        if known_types::expires(type_name)
+            || checks_written_files && known_types::uses_disk(type_name)
+        {
             own_age.get_or_insert(Age::Always);
         }
 
@@ -539,7 +552,9 @@ fn declared_nodes(
         nodes.push(GraphNode {
             view: view.unwrap_or(declared.conventions.dependents_see),
             // The digest only decides on a refresh, which such a node gets anyway.
-            tracks_files: sees_local_changes && !is_always_read,
+            tracks_files: !is_always_read,
+            untracked_argument: known_types::written_path(decl.mode, type_name)
+                .filter(|_| !checks_written_files),
             dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
             own_age: own_age.is_some(),
@@ -620,27 +635,6 @@ fn created_first(nodes: &[GraphNode], records: &Records) -> Vec<usize> {
         }
     }
     indexes
-}
-
-/// Returns a warning for rotations that no plan would notice. Their provider learns only from a
-/// read that the time has passed.
-fn unwatched_rotations(nodes: &[GraphNode]) -> Option<String> {
-    let unwatched: Vec<&Address> = nodes
-        .iter()
-        .filter(|node| {
-            known_types::expires_only_when_read(&node.decl.resource_type.type_name) && !node.own_age
-        })
-        .map(|node| &node.decl.address)
-        .collect();
-    if unwatched.is_empty() {
-        return None;
-    }
-
-    Some(format!(
-        "{}: a time_rotating expires only when a plan reads it; add $lifecycle: refresh: \
-         \"always\"",
-        few(unwatched, 3)
-    ))
 }
 
 fn names_with_versions(installed: &BTreeMap<String, PluginInfo>) -> BTreeMap<String, String> {

@@ -33,11 +33,12 @@ const MAX_REREAD_SIZE: Size = Size {
 };
 
 /// The entries of a directory that the tools themselves write.
-const SKIPPED: [&str; 7] = [
+const SKIPPED: [&str; 8] = [
     ".git",
     ".pravo",
     ".terraform",
     ".terragrunt-cache",
+    "cue.mod",
     "pravo.state",
     "terraform.tfstate",
     "terraform.tfstate.backup",

@@ -47,14 +47,16 @@ const DATA_SOURCES: [(&str, &str, ReadSharing); 6] = [
     ),
 ];
 
-/// The types whose objects change although nobody touches the cloud.
-const SELF_CHANGING: [&str; 10] = [
-    // They read or write the disk of this machine.
-    "archive_file",
-    "local_file",
-    "local_sensitive_file",
-    "template_dir",
-    // They expire, or become due for renewal.
+/// The types that use the disk of this machine, each with the argument that names what it writes.
+const ON_DISK: [(&str, &str); 4] = [
+    ("archive_file", "output_path"),
+    ("local_file", "filename"),
+    ("local_sensitive_file", "filename"),
+    ("template_dir", "destination_dir"),
+];
+
+/// The types whose objects expire, or become due for renewal.
+const EXPIRING: [&str; 6] = [
     "time_rotating",
     "vault_approle_auth_backend_login",
     "vault_approle_auth_backend_role_secret_id",
@@ -64,7 +66,7 @@ const SELF_CHANGING: [&str; 10] = [
 ];
 
 /// The endings of further types that expire.
-const EXPIRING: [&str; 5] = [
+const EXPIRING_ENDINGS: [&str; 5] = [
     "_cert",
     "_certificate",
     "_credentials",
@@ -82,10 +84,23 @@ const UPLOADS: [(&str, &str); 6] = [
     ("hashicorp/google", "google_storage_bucket_object"),
 ];
 
-/// Returns true for a type that depends on this machine's disk or on the clock. A needless refresh
-/// does no harm, so the type counts in a fork or a private copy of its provider too.
-pub fn changes_by_itself(type_name: &str) -> bool {
-    SELF_CHANGING.contains(&type_name) || EXPIRING.iter().any(|it| type_name.ends_with(it))
+/// Returns true for a type that depends on the clock. A needless refresh does no harm, so the type
+/// counts in a fork or a private copy of its provider too.
+pub fn expires(type_name: &str) -> bool {
+    EXPIRING.contains(&type_name) || EXPIRING_ENDINGS.iter().any(|it| type_name.ends_with(it))
+}
+
+/// Returns true for a type that reads or writes the disk of this machine.
+pub fn uses_disk(type_name: &str) -> bool {
+    ON_DISK.iter().any(|(name, _)| *name == type_name)
+}
+
+/// Returns the argument that names what a type writes to the disk, if it writes anything.
+pub fn written_path(mode: Mode, type_name: &str) -> Option<&'static str> {
+    let (_, argument) = ON_DISK.iter().find(|(name, _)| *name == type_name)?;
+
+    // The data sources for a single file only read it.
+    (mode == Mode::Managed || *argument != "filename").then_some(argument)
 }
 
 /// Returns true if a refresh of this type is known not to read the files that it names.
@@ -104,11 +119,6 @@ pub fn read_sharing(mode: Mode, source: &str, type_name: &str) -> Option<ReadSha
     let mut rows = DATA_SOURCES.iter();
     let (.., sharing) = rows.find(|(of, name, _)| *name == type_name && *of == provider)?;
     Some(*sharing)
-}
-
-/// Returns true for a resource whose provider learns only from a read that its time has passed.
-pub fn expires_only_when_read(type_name: &str) -> bool {
-    type_name == "time_rotating"
 }
 
 #[cfg(test)]

@@ -20,8 +20,6 @@ pub struct Conventions {
     pub records_every_read: bool,
     /// True if `-refresh=all` also starts the providers that no node needs.
     pub starts_unused_providers: bool,
-    /// True if a `time_rotating` without a refresh age of its own gets a warning.
-    pub warns_of_rotation: bool,
     /// True if a plan refreshes what depends on the clock, on the disk, or on an edited file.
     pub sees_local_changes: bool,
     /// True if the refresh age of the root holds for data sources too. One that reads a file of the
@@ -79,7 +77,6 @@ impl Conventions {
         records_every_read: true,
         test: None,
         starts_unused_providers: true,
-        warns_of_rotation: true,
         sees_local_changes: false,
         age_covers_data_sources: true,
         hides_unused_answers: false,
@@ -102,7 +99,6 @@ impl Conventions {
         records_every_read: false,
         test: None,
         starts_unused_providers: false,
-        warns_of_rotation: false,
         sees_local_changes: true,
         age_covers_data_sources: false,
         hides_unused_answers: true,

@@ -82,7 +82,7 @@ impl EvalState {
             .clone()
             .unwrap_or_else(|| format!("{:?}", without_secrets()));
         let files = self.files.as_ref().filter(|_| node.tracks_files);
-        let files = files.and_then(|it| it.digest(&config, &node.typed.kind));
+        let files = files.and_then(|it| it.digest(&node.tracked_part(&config), &node.typed.kind));
         let digests = ConfigDigests {
             arguments: Some(ConfigDigests::of_arguments(
                 now.type_name,

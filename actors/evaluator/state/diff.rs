@@ -74,11 +74,13 @@ impl EvalState {
         let triggered = |record: &Record| !triggers.are_of(record);
         let lacks_marks = self.lacks_marks(index);
 
-        // A cached digest lets the next plan skip this node. That would lose a pending trigger or
-        // sensitive mark, since the hash covers neither.
+        // A cached digest lets the next plan skip this node. That would lose a pending trigger, a
+        // sensitive mark or an edited file, since the hash covers none of them.
         if let Some(hash) = &hash
-            && !self.record(index).is_some_and(triggered)
+            && self.nodes[index].inputs.is_some()
+            && self.record(index).is_some_and(|it| !triggered(it))
             && !lacks_marks
+            && !self.names_files(index, &config)
         {
             self.cache_digest(index, hash);
         }
@@ -183,7 +185,19 @@ impl EvalState {
         if is_refreshed && !is_recorded {
             return self.record(index)?.extras.files.clone();
         }
-        self.files.as_ref()?.digest(config, &node.typed.kind)
+        self.digest_of_files(index, config)
+    }
+
+    fn digest_of_files(&self, index: usize, config: &Data) -> Option<Name> {
+        let node = &self.graph.nodes[index];
+        let files = self.files.as_ref().filter(|_| node.tracks_files)?;
+        files.digest(&node.tracked_part(config), &node.typed.kind)
+    }
+
+    /// Returns true if a node names a file of the checkout, or did when it was recorded.
+    fn names_files(&self, index: usize, config: &Data) -> bool {
+        let has_digest = |record: &Record| record.extras.files.is_some();
+        self.record(index).is_some_and(has_digest) || self.digest_of_files(index, config).is_some()
     }
 
     fn has_other_files(&self, index: usize, now: Option<&Name>) -> bool {

@@ -73,17 +73,19 @@ impl<'a> Run<'a> {
     /// Hashes the files that a provider is about to be given.
     pub(super) fn hash_files(&mut self, node: &GraphNode, config: &Data) {
         if node.tracks_files {
-            self.files = self.context.files.digest(config, &node.typed.kind);
+            let config = node.tracked_part(config);
+            self.files = self.context.files.digest(&config, &node.typed.kind);
         }
     }
 
     /// Gives up that digest if the files have changed during the call.
     pub(super) fn check_files(&mut self, node: &GraphNode, config: &Data) {
         if node.tracks_files {
+            let config = node.tracked_part(config);
             self.files =
                 self.context
                     .files
-                    .after_call(config, &node.typed.kind, self.files.as_ref());
+                    .after_call(&config, &node.typed.kind, self.files.as_ref());
         }
     }
 

@@ -79,12 +79,14 @@ impl PlanWork {
 
     /// Returns the digest of the files that the provider has just seen, if the record keeps one.
     pub(super) fn files_seen(&self, context: &NodeContext, task: &VisitTask) -> Option<Name> {
-        if !context.graph.nodes[self.index?].tracks_files {
+        let node = &context.graph.nodes[self.index?];
+        if !node.tracks_files {
             return None;
         }
+        let config = node.tracked_part(&task.config);
         context
             .files
-            .after_call(&task.config, &self.typed.kind, task.files.as_ref())
+            .after_call(&config, &self.typed.kind, task.files.as_ref())
     }
 
     /// Returns true if the provider takes a secret from elsewhere than the record says. Only an

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 impl PlanRun<'_> {
     pub(super) async fn start_needed_providers(&self) {
         let (graph, providers) = (&self.context.graph, &self.context.nodes.providers);
-        if !graph.conventions.sees_local_changes || graph.conventions.test.is_some() {
+        if graph.conventions.test.is_some() {
             return;
         }
 
@@ -53,6 +53,7 @@ impl PlanRun<'_> {
 
         match (self.options.refresh, node.decl.mode) {
             (Refresh::Nothing, Mode::Managed) => false,
+            (Refresh::Nothing, Mode::Data) if !graph.conventions.always_reads_data => false,
             // One with dependencies may have to wait for the apply.
             (_, Mode::Data) => {
                 graph.graph.upstream(index).is_empty()
