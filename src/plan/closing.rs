@@ -89,9 +89,6 @@ pub struct Summary {
     /// The imports that count as changes, until an apply has confirmed them.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub to_import: usize,
-    /// The moves that count as changes.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub to_move: usize,
 }
 
 fn is_zero(count: &usize) -> bool {

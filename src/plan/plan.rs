@@ -400,10 +400,10 @@ impl Plan {
 
     /// Returns true if an apply has to ask first.
     ///
-    /// A move or an import changes no object, but in a Terraform folder it is not harmless. Once a
-    /// branch has moved a database, the main branch no longer declares it, and would destroy it.
+    /// A move or an import changes no object, but it is not harmless. Once a branch has moved a
+    /// database, the main branch no longer declares it, and would destroy it.
     pub fn needs_consent(&self) -> bool {
-        let moves_or_imports = self.summary.to_import + self.summary.to_move > 0;
+        let moves_or_imports = self.summary.to_import + self.summary.moved > 0;
         self.has_changes() || moves_or_imports || !self.drift.is_empty()
     }
 

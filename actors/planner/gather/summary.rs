@@ -48,10 +48,7 @@ pub(super) fn count(
         summary.read -= usize::from(change.extras.hidden);
         summary.moved += usize::from(change.moved_from().is_some());
     }
-    if graph.conventions.carries_writes {
-        summary.to_import = changes.iter().filter_map(Change::planned_import).count();
-        summary.to_move = summary.moved;
-    }
+    summary.to_import = changes.iter().filter_map(Change::planned_import).count();
     let mut undeclared = 0;
     let mut oldest = Duration::ZERO;
 

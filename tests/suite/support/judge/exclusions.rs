@@ -33,15 +33,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |_| true,
     },
     Exclusion {
-        name: "move-in-cue-counts-as-no-change",
-        invariant: Invariant::Complete,
-        what: "shows work",
-        fits: |run| {
-            let mut shown = run.shown().into_iter();
-            !run.is_in_folder && !shown.any(|it| it.changes_object())
-        },
-    },
-    Exclusion {
         name: "reader-of-left-out-work-fails-in-its-apply",
         invariant: Invariant::NotRefused,
         what: "is still not known",
