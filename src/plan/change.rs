@@ -377,6 +377,9 @@ impl Change {
             },
             Action::Forget if self.gone => "will be forgotten; its provider found no object",
             Action::Forget => "will be forgotten; the object stays",
+            Action::NoOp if self.lifecycle().is_empty() && self.gains_marks() => {
+                "stays as it is; some of its values become sensitive"
+            }
             Action::NoOp if self.lifecycle().is_empty() => return None,
             Action::NoOp => {
                 return Some(format!(
@@ -441,6 +444,11 @@ impl Change {
         self.reasons.iter().any(gains)
     }
 
+    /// Returns true if the record of a resource shows a value that has become sensitive.
+    fn gains_marks(&self) -> bool {
+        self.mode == Mode::Managed && self.reasons.contains(&Reason::NewlySensitive)
+    }
+
     /// Returns true if its present object is destroyed, replaced or forgotten.
     pub fn gives_up_object(&self) -> bool {
         matches!(
@@ -458,8 +466,8 @@ impl Change {
         }
     }
 
-    /// Returns true if the entry changes an object or what `$lifecycle` says of it. An apply asks
-    /// about such an entry, and `-detailed-exitcode` gives 2.
+    /// Returns true if the entry changes an object, what `$lifecycle` says of it, or which of its
+    /// values are hidden. An apply asks about such an entry, and `-detailed-exitcode` gives 2.
     pub fn needs_consent(&self) -> bool {
         let is_lifecycle = |reason: &Reason| {
             matches!(
@@ -467,7 +475,7 @@ impl Change {
                 Reason::LifecycleChanged(..) | Reason::TriggersDiffer
             )
         };
-        self.is_change() || self.reasons.iter().any(is_lifecycle)
+        self.is_change() || self.reasons.iter().any(is_lifecycle) || self.gains_marks()
     }
 
     /// Returns true if its provider creates, updates or destroys an object.

@@ -98,7 +98,7 @@ impl EvalState {
         let mut causes = reach::causes(record, &declared, drift);
         let requests = self.input.requests.get(address);
         causes.extend(requests.into_iter().flatten().cloned());
-        if lacks_marks && causes.is_empty() {
+        if lacks_marks && (causes.is_empty() || node.decl.mode == Mode::Managed) {
             causes.push(Reason::NewlySensitive);
         }
         if node.decl.mode == Mode::Data {
