@@ -16,8 +16,8 @@ pub enum ReadResult {
     Differs,
     /// The object differs only between null and empty values, and references have to see that.
     Alike,
-    /// The object differs only in ignored attributes.
-    Ignored,
+    /// The object differs because of what an apply has just done to another one.
+    SideEffect,
     /// The object is gone, which the record does not say yet.
     Gone,
     /// The object is gone, as the record says already.
@@ -50,7 +50,11 @@ impl ReadResult {
 
     /// Returns true if the record has to be updated with the result.
     pub fn is_news(self) -> bool {
-        self.is_drift() || matches!(self, Self::Alike | Self::Ignored | Self::UnderOtherConfig)
+        self.is_drift()
+            || matches!(
+                self,
+                Self::Alike | Self::SideEffect | Self::UnderOtherConfig
+            )
     }
 }
 

@@ -81,29 +81,11 @@ impl PriorObject {
             object = Object::default();
         }
 
-        let config = match &work.goal {
-            PlanGoal::Declared(task) => Some(&task.config),
-            PlanGoal::Read(_) | PlanGoal::Input(_) | PlanGoal::Delete { .. } => None,
-        };
-        let block = &work.typed.schema.block;
         let found = match ReadResult::classify(record, &stored.data, &object.data) {
             // After an edit of the region, the provider looks elsewhere. A missing object is then
             // no drift, and recording it as gone would lose track of the real one.
             found if found.is_news() && work.has_other_provider_config() => {
                 ReadResult::UnderOtherConfig
-            }
-
-            // A change inside `ignore_changes` is nothing that an apply would repair.
-            ReadResult::Differs
-                if differs_only_there(
-                    block,
-                    &stored.data,
-                    &object.data,
-                    config,
-                    ignored(context, work),
-                ) =>
-            {
-                ReadResult::Ignored
             }
             found => found,
         };
@@ -184,7 +166,8 @@ impl PriorObject {
         }
 
         refreshed.found = Some(found);
-        refreshed.needs_change = found.is_drift() && !self.is_harmless(work, provider_plan);
+        refreshed.needs_change =
+            found.is_drift() && !self.is_harmless(context, work, provider_plan);
         let read = ReadBack {
             found,
             object: &object.data,
@@ -236,7 +219,12 @@ impl PriorObject {
     }
 
     /// Returns true if the object differs from its record in a way that no apply has to repair.
-    fn is_harmless(&self, work: &PlanWork, provider_plan: Option<&ProviderPlan>) -> bool {
+    fn is_harmless(
+        &self,
+        context: &NodeContext,
+        work: &PlanWork,
+        provider_plan: Option<&ProviderPlan>,
+    ) -> bool {
         let Some((recorded, ReadResult::Differs)) = &self.read else {
             return false;
         };
@@ -247,10 +235,15 @@ impl PriorObject {
                 .attribute(name)
                 .is_some_and(|it| it.is_only_computed())
         };
+        let config = match &work.goal {
+            PlanGoal::Declared(task) => Some(&task.config),
+            PlanGoal::Read(_) | PlanGoal::Input(_) | PlanGoal::Delete { .. } => None,
+        };
+
+        let read = &self.object.data;
         provider_plan.is_some_and(|it| it.action == Action::NoOp)
-            || differing(recorded, &self.object.data)
-                .iter()
-                .all(is_computed)
+            || differing(recorded, read).iter().all(is_computed)
+            || differs_only_there(block, recorded, read, config, ignored(context, work))
     }
 
     /// Warns of a resource that is not found under a changed provider configuration.

@@ -5,7 +5,6 @@ use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
 use pravo_model::{Action as Done, Record, TouchedNode};
-use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Age, Reason};
 use pravo_store::{InheritLocks, Version, Versioned};
@@ -45,6 +44,10 @@ impl Refreshed {
                 .map(drop);
         }
 
+        // The result may be due to an edit that is not applied.
+        let holds_for_every_checkout =
+            is_read_by_recorded_release(context, work, read) && !work.has_other_provider_config();
+
         // A new revision makes saved plans stale, so only drift that needs a change gets one.
         let same_revision = Record {
             revision: read.revision,
@@ -52,7 +55,7 @@ impl Refreshed {
             txn: read.txn.clone(),
             ..next.value.clone()
         };
-        if context.records_refresh && self.holds_for_every_checkout(context, work, read) {
+        if context.records_refresh && holds_for_every_checkout {
             let next = if self.needs_change {
                 &next.value
             } else {
@@ -67,34 +70,11 @@ impl Refreshed {
         let cause = work.goal.read_cause();
         if !is_unchanged || matches!(cause, Some(ReadCause::Forced(Reason::LockLeft(_)))) {
             context.unwritten.add_refresh(read, same_revision.clone());
-        } else if matches!(*work.age, Age::Every(..))
-            && self.holds_for_every_checkout(context, work, read)
-        {
+        } else if matches!(*work.age, Age::Every(..)) && holds_for_every_checkout {
             note_time(context, work, read, &same_revision).await;
         }
         self.go_on_with(same_revision, read.version.clone());
         Ok(())
-    }
-
-    /// Returns false if the result may be due to an edit that is not applied. For example, a record
-    /// in the schema of a newer provider would stop every checkout that has the older one.
-    fn holds_for_every_checkout(
-        &self,
-        context: &NodeContext,
-        work: &PlanWork,
-        read: &Record,
-    ) -> bool {
-        let has_same_version = read.is_from_tfstate()
-            || read.origin.provider_version == context.graph.version(&work.source);
-
-        // An `ignore_changes` that only this checkout has would hide drift from all others.
-        let is_edited = matches!(&work.goal, PlanGoal::Declared(task) if !task.causes.is_empty());
-        let may_hide_drift = is_edited && self.found == Some(ReadResult::Ignored);
-
-        has_same_version
-            && read.schema_version == work.typed.schema.version
-            && !work.has_other_provider_config()
-            && !may_hide_drift
     }
 
     /// Writes a refreshed record and logs that. Returns false if it is not written.
@@ -138,6 +118,14 @@ impl Refreshed {
         }
         Ok(false)
     }
+}
+
+/// Returns false if this checkout has another release of the provider than the record. A record in
+/// the schema of a newer one would stop every checkout that has the older one.
+fn is_read_by_recorded_release(context: &NodeContext, work: &PlanWork, read: &Record) -> bool {
+    let has_same_version = read.is_from_tfstate()
+        || read.origin.provider_version == context.graph.version(&work.source);
+    has_same_version && read.schema_version == work.typed.schema.version
 }
 
 /// Stores the time at which a record was found unchanged. After a failure the next plan just reads

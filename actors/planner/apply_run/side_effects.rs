@@ -209,7 +209,7 @@ impl ApplyRun<'_> {
         }
 
         let read = ReadBack {
-            found: ReadResult::Ignored,
+            found: ReadResult::SideEffect,
             object: &after.data,
             private: &after.private,
             provider_config: &stored.extras.provider_config,

@@ -27,12 +27,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| !run.options().has("base") && !run.options().has("skip-unmerged"),
     },
     Exclusion {
-        name: "drift-overlooks-an-ignored-attribute",
-        invariant: Invariant::Complete,
-        what: "drift of the ignored",
-        fits: |_| true,
-    },
-    Exclusion {
         name: "reader-of-left-out-work-fails-in-its-apply",
         invariant: Invariant::NotRefused,
         what: "is still not known",
