@@ -1,7 +1,8 @@
 //! Controls what a plan may write to the state, and tracks what it changes only in memory.
 //!
 //! A plan in CUE writes its refreshes, moves and imports, as far as the [`WritePolicy`] allows. A
-//! plan of a Terraform folder *carries* them to its apply instead.
+//! plan of a Terraform folder *carries* them to its apply instead. Both carry a refresh that holds
+//! only for their own checkout.
 
 use pravo_model::record::{CarriedRefresh, CarriedWrites, MoveBatch};
 use pravo_model::{Address, Record};
@@ -32,54 +33,54 @@ pub(crate) struct UnwrittenChanges {
     refusal: RefCell<Option<String>>,
     /// By its address in the plan: each record that is stored otherwise, or not at all.
     stored: RefCell<HashMap<Address, Option<Record>>>,
-    /// The writes for the apply, if the plan leaves them to it.
-    carried: Option<RefCell<CarriedWrites>>,
+    /// True if the plan leaves all its writes to the apply.
+    carries_writes: bool,
+    /// The writes for the apply.
+    carried: RefCell<CarriedWrites>,
 }
 
 impl UnwrittenChanges {
     pub(crate) fn new(mode: WritePolicy, carries_writes: bool) -> Self {
         Self {
             mode: Cell::new(mode),
-            carried: carries_writes.then(RefCell::default),
+            carries_writes,
             ..Self::default()
         }
     }
 
     /// Returns true if the plan leaves its writes to the apply.
     pub(crate) fn carries(&self) -> bool {
-        self.carried.is_some()
+        self.carries_writes
     }
 
     fn carry(&self, add: impl FnOnce(&mut CarriedWrites)) {
-        if let Some(carried) = &self.carried {
-            add(&mut carried.borrow_mut());
+        if self.carries_writes {
+            add(&mut self.carried.borrow_mut());
         }
     }
 
     /// Returns the writes for the apply, and starts afresh for the next plan.
     pub(crate) fn take_carried(&self) -> CarriedWrites {
-        let Some(carried) = &self.carried else {
-            return CarriedWrites::default();
-        };
-        self.stored.take();
-        carried.take()
+        if self.carries_writes {
+            self.stored.take();
+        }
+        self.carried.take()
     }
 
     /// Notes that a refresh has turned the record `old` into `new`.
     pub(crate) fn add_refresh(&self, old: &Record, new: Record) {
-        self.carry(|carried| {
-            if let Some(imported) = carried.imports.get_mut(&new.addr) {
-                *imported = new;
-                return;
-            }
+        let mut carried = self.carried.borrow_mut();
+        if let Some(imported) = carried.imports.get_mut(&new.addr) {
+            *imported = new;
+            return;
+        }
 
-            let earlier = carried.refreshes.get(&new.addr);
-            let refresh = CarriedRefresh {
-                replaces: earlier.map_or(old.refreshed_at, |it| it.replaces),
-                record: new,
-            };
-            carried.refreshes.insert(old.addr.clone(), refresh);
-        });
+        let earlier = carried.refreshes.get(&new.addr);
+        let refresh = CarriedRefresh {
+            replaces: earlier.map_or(old.refreshed_at, |it| it.replaces),
+            record: new,
+        };
+        carried.refreshes.insert(old.addr.clone(), refresh);
     }
 
     /// Notes the record of an object that the plan has imported.

@@ -37,7 +37,7 @@ impl Refreshed {
         if is_unchanged && !is_time_needed(context, work, planned) {
             return Ok(());
         }
-        if !context.unwritten.carries() {
+        if !context.unwritten.carries() && is_read_by_recorded_release(context, work, read) {
             return self
                 .record(context, work, read, &next, done)
                 .await
