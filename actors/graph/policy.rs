@@ -26,6 +26,8 @@ pub struct PolicyChecker {
     /// The approvals that the apply has.
     pub approved: GrantedApprovals,
     rules: Vec<(String, Rule)>,
+    /// The number of rules, from the first, that are in force. The others can only refuse.
+    in_force: usize,
     /// The document without its changes.
     frame: Value,
     /// The index of each change, by address.
@@ -111,6 +113,7 @@ impl PolicyChecker {
             .map(|entry| entry["addr"].as_str().unwrap_or_default().to_owned());
         Self {
             approved: GrantedApprovals::default(),
+            in_force: rules.len(),
             rules,
             frame,
             spelling,
@@ -119,9 +122,17 @@ impl PolicyChecker {
         }
     }
 
+    /// Adds rules that are declared and not in force yet. They refuse a plan that breaks them, but
+    /// ask for no approval, and do not count as satisfied.
+    #[must_use]
+    pub fn with_declared(mut self, rules: Vec<(String, Rule)>) -> Self {
+        self.rules.extend(rules);
+        self
+    }
+
     /// Checks the plan against every rule.
     pub fn verdict(&self) -> PolicyResult {
-        self.decision_of(self.rules.iter(), &self.known())
+        self.decision_of(0..self.rules.len(), &self.known())
     }
 
     /// Checks the plan again with the object that a change is about to create or update.
@@ -136,7 +147,8 @@ impl PolicyChecker {
         known.secrets.join(&secrets_in(change, Some(after)));
         // Checking the whole plan for each change is quadratic. So that is done only for rules that
         // explicitly let unknown values pass, and for those that reject this change alone.
-        let concerned = self.rules.iter().filter(|(_, rule)| {
+        let concerned = (0..self.rules.len()).filter(|index| {
+            let (_, rule) = &self.rules[*index];
             let is_content = || {
                 check_all(rule, &alone, &self.spelling)
                     .is_ok_and(|found| self.lack(found.demand).is_none())
@@ -187,15 +199,14 @@ impl PolicyChecker {
         vec![document, unmoved]
     }
 
-    fn decision_of<'a>(
-        &self,
-        rules: impl Iterator<Item = &'a (String, Rule)>,
-        known: &Known,
-    ) -> PolicyResult {
+    /// Checks the plan against the rules with these indexes.
+    fn decision_of(&self, indexes: impl Iterator<Item = usize>, known: &Known) -> PolicyResult {
         let (mut verdict, mut whole) = (PolicyResult::default(), None);
-        for (name, rule) in rules {
+        for index in indexes {
+            let (name, rule) = &self.rules[index];
             let documents = whole.get_or_insert_with(|| self.documents(known.changes.clone()));
             match check_all(rule, documents, &self.spelling) {
+                Ok(_) if index >= self.in_force => {}
                 Ok(found) => {
                     verdict.satisfied += 1;
                     verdict.demands.extend(found.demand.map(|mut demand| {

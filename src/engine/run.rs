@@ -91,7 +91,7 @@ pub(crate) struct Run {
     policies: RefCell<Option<Policies>>,
     /// The stored plans, if they have been read together with the policies.
     pub(crate) plan_catalog: RefCell<Option<PlanCatalog>>,
-    /// The rules that an earlier round of this command has recorded, which do not check its rest.
+    /// The rules that an earlier round of this command has recorded, which count only as declared.
     pub(crate) rules_not_yet_in_force: Vec<Rule>,
     /// The values that the specification read from this machine.
     pub(crate) inputs: PlanInputs,

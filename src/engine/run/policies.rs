@@ -1,9 +1,10 @@
 //! Plans changes to the policies, checks a plan against them, and enforces their approvals.
 //!
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
-//! those in the state, so a plan can't weaken the rules that check it. A job that may have skipped
-//! a commit is also checked by the rules that a queue would have recorded. An apply needs
-//! [`ApplyOptions`], and gets them only from [`PolicyResults::admit`].
+//! those in the state, so a plan can't weaken the rules that check it. A policy that is only
+//! declared can refuse a plan too. A job that may have skipped a commit is also checked by the rules
+//! that a queue would have recorded. An apply needs [`ApplyOptions`], and gets them only from
+//! [`PolicyResults::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
 
@@ -54,7 +55,8 @@ impl Run {
         let for_policy_changes = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
 
         let rules = self.rules_for(plan, &recorded, given);
-        if rules.is_empty() {
+        let declared = self.declared_rules(plan, &rules);
+        if rules.is_empty() && declared.is_empty() {
             return Ok(PolicyResults {
                 demand: for_policy_changes,
                 ..PolicyResults::default()
@@ -63,6 +65,7 @@ impl Run {
 
         let has_skipped_rules = self.skipped_rules().iter().any(|it| rules.contains(it));
         let checker = self.session().policy_checker(plan, earlier, rules);
+        let checker = checker.with_declared(declared);
         let mut result = checker.verdict();
         if let Some(last) = result.refusals.last_mut()
             && has_skipped_rules
@@ -75,10 +78,12 @@ impl Run {
         for warning in &result.warnings {
             self.context.warn(warning);
         }
-        self.context.emit(&Event::PoliciesChecked {
-            satisfied: result.satisfied,
-            refused: result.refusals.len(),
-        });
+        if result.satisfied + result.refusals.len() > 0 {
+            self.context.emit(&Event::PoliciesChecked {
+                satisfied: result.satisfied,
+                refused: result.refusals.len(),
+            });
+        }
 
         let mut demands = Vec::from_iter(for_policy_changes);
         if !plan.writes_nothing() {
@@ -127,6 +132,16 @@ impl Run {
             }
         }
         rules
+    }
+
+    /// Returns the declared rules that check a plan, without those that are `in_force` already.
+    fn declared_rules(&self, plan: &Plan, in_force: &NamedRules) -> NamedRules {
+        let declared = self.session().rules().iter();
+        declared
+            .filter(|_| plan.has_rules_to_check())
+            .filter(|(_, rule)| in_force.iter().all(|(_, other)| other != *rule))
+            .map(|(address, rule)| (address.to_string(), rule.clone()))
+            .collect()
     }
 
     /// Returns the rules that the skipped commits declare. If those were not read, the declared
@@ -194,7 +209,9 @@ impl Run {
 
         // These are not kept, since a plan is checked by the policies as they are after it is made.
         let recorded = self.read_policies()?;
-        if recorded.is_empty() && given.is_empty() && self.session().skipped().is_none() {
+        let has_rules =
+            !(recorded.is_empty() && given.is_empty() && self.session().rules().is_empty());
+        if !has_rules && self.session().skipped().is_none() {
             return self.call(Session::plan);
         }
 
@@ -204,8 +221,14 @@ impl Run {
         };
 
         let rules = self.rules_for(&plan, &recorded, given);
+        let declared = self.declared_rules(&plan, &rules);
         let checker = self.session().policy_checker(&plan, &[], rules);
-        if checker.verdict().refusals.is_empty() {
+        if checker
+            .with_declared(declared)
+            .verdict()
+            .refusals
+            .is_empty()
+        {
             return self.call(Session::plan);
         }
 

@@ -162,10 +162,6 @@ impl<'a> ShownChange<'a> {
         })
     }
 
-    pub(super) fn changes_object(&self) -> bool {
-        Verb::CHANGES.into_iter().any(|it| self.announces(it))
-    }
-
     pub(super) fn announces(&self, verb: Verb) -> bool {
         let words: &[&str] = match verb {
             Verb::Read => &[],
