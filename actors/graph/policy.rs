@@ -217,14 +217,6 @@ impl PolicyChecker {
                     verdict.warnings.extend(
                         mistakes.map(|mistake| format!("policy {name} has a mistake: {mistake}")),
                     );
-                    let unmatched = found.unmatched.filter(|_| found.mistakes.is_empty());
-                    verdict.warnings.extend(unmatched.map(|path| {
-                        format!(
-                            "policy {name} checks nothing at {}, as the plan has no such field; \
-                         mark it with ! if it must be there, or with ? if it need not",
-                            known.secrets.mask(&path)
-                        )
-                    }));
                 }
                 Err(lines) => verdict
                     .refusals

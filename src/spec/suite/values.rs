@@ -121,7 +121,7 @@ fn compare(
         &document(view, actual),
         &pravo_model::Spelling::default(),
     )
-    .map(|it| it.unmatched)
+    .map(|it| it.constant)
     {
         Ok(None) => {}
         Ok(Some(name)) => found.push(mismatch(view, wanted, path, &format!("has no {name}"))),

@@ -1,6 +1,7 @@
 //! Unifies a rule with the document of a plan.
 
 use super::check::{DEMAND, mistakes};
+use super::schema::{DocumentPath, is_field_of_change};
 use crate::SpecErrors;
 use crate::cue::explain::{Invocation, evaluating};
 use crate::cue::specification::show::sound;
@@ -36,8 +37,8 @@ const BYTES_PER_BYTE: u64 = 1 << 10;
 pub struct RuleResult {
     /// The approvals that it asks for.
     pub demand: Option<Demand>,
-    /// A field that it sets and the plan lacks. That is no conflict, and often a typing error.
-    pub unmatched: Option<String>,
+    /// A field at its top that no plan has, such as a constant.
+    pub constant: Option<String>,
     /// The suspected mistakes in its source.
     pub mistakes: Vec<String>,
 }
@@ -45,7 +46,8 @@ pub struct RuleResult {
 /// Checks a plan document against the source of a rule.
 ///
 /// # Errors
-/// Returns a line for each conflict. A rule that can't be decided also refuses the plan.
+/// Returns a line for each conflict. A rule that can't be decided also refuses the plan, and so
+/// does one with a plain field that the plan lacks.
 pub fn check_rule(
     source: &str,
     document: &Value,
@@ -59,15 +61,20 @@ pub fn check_rule(
     validate(&mut view, root).map_err(explain)?;
     let mut branches = view.alternatives(root);
     branches.extend(view.composite(root));
+    if let Some(path) = absent_field(&view, root, document, &[]) {
+        let problem = "the plan has no such field; mark it with ? if it need not be there";
+        return Err(vec![at_path(&path, problem, document, spelling)]);
+    }
+
     let mut demands = Vec::new();
     for branch in &branches {
         demands.extend(demand(&mut view, *branch)?);
     }
+    let fields = branches.iter().flat_map(|it| view.children(*it));
+    let mut names = fields.map(|it| view.label(view.ev.label(it)));
     Ok(RuleResult {
         demand: Demand::strongest(demands),
-        unmatched: branches
-            .iter()
-            .find_map(|branch| unmatched(&view, *branch, document, "")),
+        constant: names.find(|it| is_constant(it) && step(document, it).is_none()),
         mistakes: mistakes(source),
     })
 }
@@ -182,28 +189,45 @@ fn demand(view: &mut View, top: VId) -> Result<Option<Demand>, Vec<String>> {
     }
 }
 
-/// The path of the first field that the rule has added to the document.
-fn unmatched(view: &View, v: VId, given: &Value, path: &str) -> Option<String> {
+/// Returns the path of the first plain field that the rule has added to the document. To CUE that
+/// is no conflict, but the rule has checked nothing there. Of alternatives, one has to add none.
+fn absent_field(view: &View, v: VId, given: &Value, path: &[String]) -> Option<Vec<String>> {
+    let alternatives = view.alternatives(v);
+    if !alternatives.is_empty() {
+        let found = alternatives
+            .iter()
+            .map(|it| absent_field(view, *it, given, path));
+        return found.collect::<Option<Vec<_>>>()?.into_iter().next();
+    }
+
     let is_list = matches!(view.shape(v), Shape::List(_));
-    view.children(v)
-        .into_iter()
-        .enumerate()
-        .find_map(|(index, child)| {
-            let name = if is_list {
-                index.to_string()
-            } else {
-                view.label(view.ev.label(child))
-            };
-            match step(given, &name) {
-                Some(inner) => unmatched(view, child, inner, &format!("{path}{name}.")),
-                None if path.is_empty() && name == "approvals" => None,
-                // A create has no `before`, and a delete no `after`.
-                None if given.get("action").is_some() && ["before", "after"].contains(&&*name) => {
-                    None
-                }
-                None => Some(format!("{path}{name}")),
-            }
-        })
+    let is_entry = matches!(path, [list, _] if list == "changes" || list == "outputs");
+    let may_be_absent = |name: &str| match name {
+        _ if path.is_empty() => name == "approvals" || is_constant(name),
+        // A create has no `before`, and a delete no `after`.
+        "before" | "after" => is_entry,
+        _ => is_entry && given.get("skipped").is_some() && is_field_of_change(name),
+    };
+
+    let mut children = view.children(v).into_iter().enumerate();
+    children.find_map(|(index, child)| {
+        let name = if is_list {
+            index.to_string()
+        } else {
+            view.label(view.ev.label(child))
+        };
+        let below = [path, std::slice::from_ref(&name)].concat();
+        match step(given, &name) {
+            Some(inner) => absent_field(view, child, inner, &below),
+            None => (!may_be_absent(&name)).then_some(below),
+        }
+    })
+}
+
+/// Returns true if no plan has a field of this name at its top.
+fn is_constant(name: &str) -> bool {
+    let names = DocumentPath::plan().names();
+    !names.is_some_and(|it| it.contains(&name))
 }
 
 fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
@@ -220,12 +244,16 @@ fn lines(errors: &SpecErrors, document: &Value, spelling: &Spelling) -> Vec<Stri
         .collect()
 }
 
-/// Adds to a message which resource its path means, and whether the value there is unknown.
 fn explained(error: &Diagnostic, document: &Value, spelling: &Spelling) -> String {
     // The first label is the field that holds the plan.
-    let Some(path) = error.path().get(1..).filter(|path| !path.is_empty()) else {
-        return error.summary.clone();
-    };
+    match error.path().get(1..).filter(|path| !path.is_empty()) {
+        Some(path) => at_path(path, error.message(), document, spelling),
+        None => error.summary.clone(),
+    }
+}
+
+/// Adds to a problem which resource its path means, and whether the value there is unknown.
+fn at_path(path: &[String], problem: &str, document: &Value, spelling: &Spelling) -> String {
     let on_path = path.iter().scan(document, |value, name| {
         *value = step(value, name.trim_matches('"'))?;
         Some(*value)
@@ -240,7 +268,7 @@ fn explained(error: &Diagnostic, document: &Value, spelling: &Spelling) -> Strin
     let problem = if is_unknown {
         "the value is known only after apply"
     } else {
-        error.message()
+        problem
     };
     format!("{}{}: {problem}", path.join("."), owner.unwrap_or_default())
 }

@@ -155,6 +155,11 @@ const APPROVALS: Type = Type::Struct(&[
     ("self", Type::Bool),
 ]);
 
+/// Returns true if an entry of `changes` can have a field of this name.
+pub(super) fn is_field_of_change(name: &str) -> bool {
+    matches!(CHANGE, Type::Struct(fields) if fields.iter().any(|(it, _)| *it == name))
+}
+
 impl Type {
     /// Names the type in a message.
     pub(super) fn words(&self) -> &'static str {
