@@ -153,6 +153,9 @@ impl StoredPlan<'_> {
         })?;
 
         let why = match summary.involvement(&approval) {
+            _ if store.unknown_author(summary).is_some() => {
+                "no key has the name of this plan's author, who could be you, so"
+            }
             ApproverInvolvement::None => return Ok(approval.name),
             ApproverInvolvement::Changes => {
                 "a change of this plan was stored for you, so for that change"

@@ -2,7 +2,9 @@
 
 mod approvals;
 
-pub use approvals::{Approval, ApproverInvolvement, Demand, GrantedApprovals, Role};
+pub use approvals::{
+    Approval, ApproverInvolvement, Demand, GrantedApprovals, Role, unknown_author_problem,
+};
 
 use crate::transaction::Authorship;
 use crate::{Address, Time, TransactionId, hash};

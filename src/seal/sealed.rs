@@ -97,14 +97,15 @@ impl Sealed {
         acting_as(&self.stored, self.member(&self.access.identity.key()), role)
     }
 
-    /// Returns true if the state is sealed for a key of this name.
+    /// Returns true if the state is sealed for a key of this name, whatever its case.
     pub fn has_member_named(&self, name: &str) -> bool {
+        let name = name.trim().to_lowercase();
         self.keys()
             .keyring
             .members
             .0
             .iter()
-            .any(|it| it.name == name)
+            .any(|it| it.name.to_lowercase() == name)
     }
 
     /// Returns a warning if the state does not match the readers file yet.

@@ -8,6 +8,7 @@ use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::stored::{PlanDraft, PlanStore};
 use pravo_model::Event;
+use pravo_model::policy::unknown_author_problem;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -81,15 +82,13 @@ impl Planned {
         };
         let id = draft.as_ref().map(|it| it.summary.id.clone());
 
-        let actor = draft.as_ref().and_then(|it| it.summary.actor.as_ref());
-        if let Some((actor, seal)) = actor.zip(store.seal.as_ref())
-            && needs_approval
-            && !seal.has_member_named(actor)
+        let demand = self.document.verdict().approvals_needed.as_ref();
+        if let Some(actor) = draft
+            .as_ref()
+            .and_then(|it| store.unknown_author(&it.summary))
+            && demand.is_some_and(|it| !it.own)
         {
-            self.context.warn(&format!(
-                "no key is named {actor:?}, so that actor could approve this plan with a key of \
-                 another name; name each key after its username"
-            ));
+            self.context.warn(&unknown_author_problem(actor));
         }
 
         if let Some(span) = options.reserve {

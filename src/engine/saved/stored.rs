@@ -199,7 +199,8 @@ impl Source for Claimed<'_> {
     }
 
     fn approved(&self) -> GrantedApprovals {
-        self.summary.approved(&self.approvals)
+        let unknown = self.store.unknown_author(self.summary);
+        self.summary.approved(&self.approvals, unknown)
     }
 
     fn add_to(&self, terms: &mut ApplyOptions) {

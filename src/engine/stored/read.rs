@@ -121,6 +121,12 @@ impl PlanStore {
         by_name.into_values().collect()
     }
 
+    /// Returns an author of a plan whose name no key has.
+    pub(crate) fn unknown_author<'a>(&self, summary: &'a Summary) -> Option<&'a String> {
+        let seal = self.seal.as_ref()?;
+        summary.unknown_author(|name| seal.has_member_named(name))
+    }
+
     /// Reads a plan and marks in it what is applied.
     pub(crate) fn read(
         &self,

@@ -96,7 +96,7 @@ impl StoredPlans {
             verdict: Verdict::default(),
             missing: 0,
             differences: None,
-            approved: summary.approved(&approvals),
+            approved: summary.approved(&approvals, self.store.unknown_author(&summary)),
             progress: stored.progress,
             records: stored.findings,
             summary,

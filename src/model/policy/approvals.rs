@@ -134,7 +134,17 @@ pub enum GrantedApprovals {
         keys: Vec<(Role, ApproverInvolvement)>,
         /// The name of the approver who counts as an author because of `--actor`, if any.
         actor: Option<String>,
+        /// An author whose name no key has, so that each approver counts as an author.
+        unknown_author: Option<String>,
     },
+}
+
+/// Says why no approval counts for the plan of an actor whose name no key has.
+pub fn unknown_author_problem(actor: &str) -> String {
+    format!(
+        "No key is named {actor:?}, so any approver could be that author, and no approval counts; \
+         name each key after its username"
+    )
 }
 
 impl GrantedApprovals {
@@ -167,12 +177,20 @@ impl GrantedApprovals {
                  protect init --help\""
             )),
             Self::Unstored => Some(format!("{needs}; store it with pravo plan --store")),
-            Self::Stored { id, actor, .. } => {
+            Self::Stored {
+                id,
+                actor,
+                unknown_author,
+                ..
+            } => {
                 let has = self.count(demand);
-                let own = match actor {
+                let own = match (unknown_author, actor) {
                     _ if demand.own => String::new(),
-                    Some(actor) => format!(" It was stored for {actor}, who does not count."),
-                    None => " The key that stored the plan does not count.".to_owned(),
+                    (Some(name), _) => format!(" {}.", unknown_author_problem(name)),
+                    (None, Some(actor)) => {
+                        format!(" It was stored for {actor}, who does not count.")
+                    }
+                    (None, None) => " The key that stored the plan does not count.".to_owned(),
                 };
                 (has < min).then(|| format!("the plan {id} needs {demand} and has {has}.{own}"))
             }

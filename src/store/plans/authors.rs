@@ -50,11 +50,28 @@ impl Summary {
         self.actor.iter().chain(&self.coauthors)
     }
 
-    /// Summarises verified approvals, each with the role of its key, for this plan.
-    pub fn approved(&self, approvals: &[(Approval, Role)]) -> GrantedApprovals {
+    /// Returns an actor who counts as an author, and whose name no key has.
+    pub fn unknown_author(&self, has_key: impl Fn(&str) -> bool) -> Option<&String> {
+        match &self.authors {
+            Some(authors) => authors.names().find(|it| !has_key(it)),
+            None => self.actors().find(|it| !has_key(it)),
+        }
+    }
+
+    /// Summarises verified approvals, each with the role of its key, for this plan. Any of those
+    /// keys may belong to an `unknown` author.
+    pub fn approved(
+        &self,
+        approvals: &[(Approval, Role)],
+        unknown: Option<&String>,
+    ) -> GrantedApprovals {
+        let involvement = |approval| match unknown {
+            Some(_) => ApproverInvolvement::Whole,
+            None => self.involvement(approval),
+        };
         let keys = approvals
             .iter()
-            .map(|(approval, role)| (*role, self.involvement(approval)));
+            .map(|(approval, role)| (*role, involvement(approval)));
         let actor = approvals.iter().find(|(approval, _)| {
             self.involvement(approval) != ApproverInvolvement::None
                 && self.key.as_ref() != Some(&approval.key)
@@ -63,6 +80,7 @@ impl Summary {
             id: self.id.clone(),
             keys: keys.collect(),
             actor: actor.map(|(approval, _)| approval.name.clone()),
+            unknown_author: unknown.cloned(),
         }
     }
 }
