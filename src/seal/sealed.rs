@@ -47,6 +47,8 @@ pub struct Sealed {
     ignores_list: AtomicBool,
     /// The log, which is read only if a missing record comes back.
     log: OnceCell<Vec<Transaction>>,
+    /// The members who have left the readers file, and can still open all that is written.
+    removed: Vec<Member>,
 }
 
 impl Sealed {
@@ -70,7 +72,19 @@ impl Sealed {
             listed: Mutex::default(),
             ignores_list: AtomicBool::default(),
             log: OnceCell::new(),
+            removed: Vec::new(),
         })
+    }
+
+    /// Refuses all writes if the state is sealed for a key that has left the readers file. A file
+    /// that is only older than a key lacks it too, so the caller says who `is_newcomer`.
+    #[must_use]
+    pub fn without_removed_readers(mut self, is_newcomer: impl Fn(&Member) -> bool) -> Self {
+        let keys = self.keys();
+        let members = keys.keyring.members.0.iter();
+        let unlisted = members.filter(|it| self.access.readers.find(&it.key).is_none());
+        self.removed = unlisted.filter(|it| !is_newcomer(it)).cloned().collect();
+        self
     }
 
     /// Returns what this machine has to add to what it has seen, if there is anything.
@@ -92,9 +106,20 @@ impl Sealed {
     /// Returns the member that acts, if it has at least that role.
     ///
     /// # Errors
-    /// Fails with the role that it has.
+    /// Fails with the role that it has. Nobody may write while a removed reader could read that.
     pub fn acting_as(&self, role: Role) -> Result<Member, Error> {
-        acting_as(&self.stored, self.member(&self.access.identity.key()), role)
+        let member = acting_as(&self.stored, self.member(&self.access.identity.key()), role)?;
+        if role == Role::Reader || self.removed.is_empty() {
+            return Ok(member);
+        }
+
+        let names = Vec::from_iter(self.removed.iter().map(|it| it.name.as_str()));
+        Err(self.stored.unfit(format!(
+            "is still sealed for {}, whom {READERS_FILE} does not list, so nothing is written; \
+             update the checkout, or let an admin run {}",
+            names.join(", "),
+            self.access.command_hints.quote("protect rekey")
+        )))
     }
 
     /// Returns true if the state is sealed for a key of this name, whatever its case.

@@ -98,6 +98,22 @@ impl Git {
         self.text(&["check-ignore", "--quiet", "--", &path]).is_ok()
     }
 
+    /// Returns the differences of all commits that have changed a file, unless some are missing.
+    pub(crate) fn whole_history_of(&self, path: &Path) -> Option<String> {
+        let path = path.to_string_lossy();
+        let log = [
+            "log",
+            "--follow",
+            "--full-history",
+            "-m",
+            "--patch",
+            "--text",
+            "--",
+            &path,
+        ];
+        (!self.is_shallow().ok()?).then(|| self.text(&log).ok())?
+    }
+
     /// Returns true if the clone lacks older commits.
     ///
     /// # Errors

@@ -183,7 +183,9 @@ impl ObjectStore for Sealed {
     }
 
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
-        file::seal(&self.keys().keyring.members, &bytes)
+        let mut readers = self.keys().keyring.members.clone();
+        readers.0.retain(|it| !self.removed.contains(it));
+        file::seal(&readers, &bytes)
     }
 
     fn seal(&self) -> Option<&dyn Seal> {
