@@ -120,8 +120,8 @@ impl Specification {
         let ephemerals =
             ephemeral::declared(&mut view, &found, &graph, &edges, &instances, &calls)?;
 
-        let mut warnings = doubts::about_inputs(&mut view, &found);
-        warnings.extend(calls.warnings(&mut view));
+        doubts::check_inputs(&mut view, &mut graph, &found)?;
+        let warnings = calls.warnings(&mut view);
         let alias_warnings = doubts::about_copies(&mut view, &found, &copies(&found, &nodes));
         let rules = policy::declared(&mut view, &found, &mut graph)?;
 

@@ -1,21 +1,29 @@
-//! Warns of valid CUE that is probably not what its author meant.
+//! Finds valid CUE that is not what its author meant.
+//!
+//! An input without an effect is an error. A copy of a resource may be meant, and gets a warning.
 
 use crate::cue::discover::{KIND, KindStruct};
+use crate::cue::graph::Graph;
 use crate::cue::view::{Path, Shape, View};
+use crate::{SpecErrors, codes};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_model::{Diagnostic, Position};
 use std::collections::HashSet;
 
-/// Returns the warnings about the inputs of modules.
-pub(super) fn about_inputs(view: &mut View, found: &[KindStruct]) -> Vec<Diagnostic> {
-    let mut warnings = Vec::new();
+/// Fails if a module gets an input that it does not declare, or lacks one that it uses.
+pub(super) fn check_inputs(
+    view: &mut View,
+    graph: &mut Graph<Label>,
+    found: &[KindStruct],
+) -> Result<(), SpecErrors> {
+    let mut errors = Vec::new();
     for thing in found.iter().filter(|thing| thing.kind.is_node()) {
-        inputs_without_value(view, &thing.path, &mut warnings);
+        inputs_without_value(view, graph, &thing.path, &mut errors);
     }
-    undeclared_inputs(view, &mut warnings);
-    warnings
+    undeclared_inputs(view, &mut errors);
+    SpecErrors::from(errors).into_result()
 }
 
 /// Returns a warning for each of `copies` that is only a reference to another node.
@@ -43,7 +51,12 @@ pub(super) fn about_copies(
 }
 
 /// Finds attributes that are left to the provider because a `#` input has no value.
-fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diagnostic>) {
+fn inputs_without_value(
+    view: &mut View,
+    graph: &mut Graph<Label>,
+    node: &[Label],
+    errors: &mut Vec<Diagnostic>,
+) {
     let mut stack = Vec::from_iter(view.vertex(node).map(|v| (node.to_vec(), v)));
     while let Some((path, v)) = stack.pop() {
         for child in view.children(v) {
@@ -55,13 +68,19 @@ fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diag
                 }
                 Shape::Open if is_left_open(view, child) => {
                     let attribute = below();
-                    if let Some(input) = open_input(view, &attribute) {
+
+                    // An attribute that another node leaves null is open too.
+                    if let Some(input) = open_input(view, &attribute)
+                        && graph.sources(&attribute, view).is_empty()
+                    {
                         let (attribute, input) = (view.text(&attribute), view.text(&input));
                         let text = format!(
-                            "{attribute} is left unset, because the input {input} has no value or \
-                             has two defaults; give it one"
+                            "{attribute} would be left unset, because the input {input} has no \
+                             value or has two defaults"
                         );
-                        warnings.push(warning(text, view.position(child)));
+                        let error = Diagnostic::error(text).with_code(codes::NOT_CONCRETE);
+                        let error = error.at(view.position(child).as_ref());
+                        errors.push(error.with_help("give it a value, which may be null"));
                     }
                 }
                 _ => {}
@@ -90,7 +109,7 @@ fn open_input(view: &mut View, path: &[Label]) -> Option<Path> {
 
 /// Finds `#` fields that are passed to a module which neither declares nor reads them. CUE allows
 /// any definition in a closed struct.
-fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
+fn undeclared_inputs(view: &mut View, errors: &mut Vec<Diagnostic>) {
     let (kind, mut read) = (view.ev.string_label(KIND), None);
     let mut stack = view.children(view.root());
     while let Some(v) = stack.pop() {
@@ -109,12 +128,11 @@ fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
                     .contains(&label)
             {
                 let name = view.text(&view.ev.path(*arc));
-                let place = view.position(*arc).map(|at| format!(" ({at})"));
-                let text = format!(
-                    "{name} has no effect, because the module declares no such input{}",
-                    place.unwrap_or_default()
-                );
-                warnings.push(warning(text, view.position(*arc)));
+                let text =
+                    format!("{name} has no effect, because the module declares no such input");
+                let error = Diagnostic::error(text).with_code(codes::UNKNOWN_FIELD);
+                let error = error.at(view.position(*arc).as_ref());
+                errors.push(error.with_help("correct its name, or remove it"));
             }
         }
         stack.extend(view.searched(inner));
@@ -122,7 +140,7 @@ fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
 }
 
 fn warning(text: String, position: Option<Position>) -> Diagnostic {
-    let mut warning = Diagnostic::warning(text).with_code(crate::codes::SUSPICIOUS);
+    let mut warning = Diagnostic::warning(text).with_code(codes::SUSPICIOUS);
     if let Some(position) = position {
         warning.add_label(pravo_model::Label::new(position, None));
     }
