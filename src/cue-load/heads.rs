@@ -116,24 +116,18 @@ pub fn module_root(disk: &Disk, dir: &Path) -> Option<PathBuf> {
 /// Endings that editors and Windows put behind the name of a text.
 const ADDED: [&str; 4] = [".txt", ".text", ".rtf", ".md"];
 
-/// Returns the files whose names almost end in `.cue`, such as `B.CUE` or `b.cue.txt`, and those
-/// that declare a resource although CUE takes them for tools. Nothing reads them.
+/// Returns the files whose names almost end in `.cue`. Nothing reads them.
 ///
 /// # Errors
 /// Fails if the directory can't be read.
 pub fn misnamed(files: &InputFiles, directory: &Path) -> io::Result<Vec<String>> {
-    let disk = Disk::new(files);
-    let has_resource = |name: &str| {
-        let bytes = disk.bytes(directory.join(name));
-        bytes.is_ok_and(|it| decode(&it).text.contains("#Resource."))
-    };
-
-    let mut names = disk.files(directory)?.known;
-    names.retain(|name| is_misnamed(name) || name.ends_with("_tool.cue") && has_resource(name));
+    let mut names = Disk::new(files).files(directory)?.known;
+    names.retain(|name| is_misnamed(name));
     Ok(names)
 }
 
-fn is_misnamed(name: &str) -> bool {
+/// Returns true for a name such as `B.CUE` or `b.cue.txt`.
+pub fn is_misnamed(name: &str) -> bool {
     let lower = name.to_lowercase();
     let trimmed = lower.trim_end();
     let added = ADDED.iter().find_map(|added| trimmed.strip_suffix(added));

@@ -29,7 +29,7 @@ mod text;
 pub use assemble::BuildError;
 pub use data::{DataFile, Encoding};
 pub use disk::{Answer, Disk, Names, Question, Seen, Snapshot};
-pub use heads::{Head, heads, misnamed, module_root};
+pub use heads::{Head, heads, is_misnamed, misnamed, module_root};
 pub use import::members::{Definition, Member, MemberOf};
 pub use import::survey::{CachedModule, UsedFile, dependencies, imports, survey};
 pub use instance::{Instance, Set, Shadow};

@@ -555,6 +555,7 @@ fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, emit: impl Fn(Ev
 /// # Errors
 /// Fails if that part is wrong.
 pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Error> {
+    validate::refuse_unread_files(context)?;
     if destroy {
         return context.for_destroy();
     }

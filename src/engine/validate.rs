@@ -49,6 +49,7 @@ impl Project {
     pub fn validate_with_report(&self, options: &ValidateOptions) -> Result<Validation, Error> {
         let context = &Context::begin(self);
         let start = Instant::now();
+        refuse_unread_files(context)?;
         let specification = &mut *context.load_any(Variables::Ignored)?;
         let declared = specification.declarations();
         let counts = declared.counts;
@@ -145,6 +146,16 @@ pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     }
     context.emit(&loaded(&specification.declarations().counts, start));
     Ok(specification)
+}
+
+/// Fails if the root has resources, policies or settings in a file that is not read.
+pub(crate) fn refuse_unread_files(context: &Context) -> Result<(), Error> {
+    let (files, syntax) = (context.files(), context.spelling().syntax);
+    Ok(pravo_spec::refuse_unread_files(
+        files,
+        &context.root,
+        syntax,
+    )?)
 }
 
 /// Returns a warning for each part of a declared rule that looks like a mistake.

@@ -220,14 +220,9 @@ pub fn counted(count: usize, noun: &str) -> String {
 
 /// Returns the warning about a file that looks like CUE, but is not loaded.
 pub fn misnamed_warning(name: &str) -> String {
-    let fault = if name.ends_with("_tool.cue") {
-        "ends in _tool.cue"
-    } else {
-        "does not end in .cue"
-    };
     format!(
-        "{name} is not read, because its name {fault}; rename it if it belongs to the \
-         specification"
+        "{name} is not read, because its name does not end in .cue; rename it if it belongs to \
+         the specification"
     )
 }
 

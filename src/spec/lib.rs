@@ -32,6 +32,7 @@ pub mod terraform;
 #[cfg(test)]
 mod testing;
 mod undeclared;
+mod unread;
 
 pub use conventions::{Conventions, NodeView};
 pub use cue::lifecycle::{Ignored, Lifecycle};
@@ -61,3 +62,4 @@ pub use settings::{Age, Settings, StateLocation};
 pub use sketch::Sketch;
 pub use specified::Specified;
 pub use undeclared::Undeclared;
+pub use unread::refuse_unread_files;

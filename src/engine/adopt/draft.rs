@@ -168,7 +168,11 @@ impl DraftDirectory {
 fn check_free(project: &Project) -> Result<(), Error> {
     let entries = fs::read_dir(project.root()).into_iter().flatten().flatten();
     let mut names = Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()));
-    names.retain(|name| name.ends_with(".cue") || MADE.contains(&&**name));
+    names.retain(|name| {
+        name.ends_with(".cue")
+            || name == pravo_spec::terraform::SETTINGS_FILE
+            || MADE.contains(&&**name)
+    });
 
     match names.first() {
         None => Ok(()),

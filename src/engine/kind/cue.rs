@@ -61,11 +61,6 @@ impl RootKind for Cue {
             ));
             return Err(Error::Specification(vec![error]));
         }
-        if context.files().exists(&context.root.join(SETTINGS_FILE)) {
-            context.warn_once(format!(
-                "{SETTINGS_FILE} is not read in a root in CUE; write its settings as $settings"
-            ));
-        }
         Ok(root)
     }
 

@@ -60,8 +60,7 @@ pub fn written_settings(
 
 /// Returns true if `pravo.hcl` says where the state is, or can't be read.
 pub(crate) fn may_name_state(host: &dyn Host, workspace: &str) -> bool {
-    hcl::read(host, workspace, &mut Vec::new())
-        .map_or(true, |it| it.is_some_and(|it| it.is_state_named))
+    hcl::read(host, workspace).map_or(true, |it| it.is_some_and(|it| it.is_state_named))
 }
 
 /// Returns the settings and the policies. For a command that reads no state, they have no backend.
@@ -131,7 +130,7 @@ fn read_files(
     workspace: &str,
 ) -> Result<Written, SpecErrors> {
     let mut written = cue::read(host, options, workspace)?;
-    let Some(settings) = hcl::read(host, workspace, &mut written.warnings)? else {
+    let Some(settings) = hcl::read(host, workspace)? else {
         return Ok(written);
     };
 

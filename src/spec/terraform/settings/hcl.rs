@@ -1,27 +1,16 @@
 //! Reads `pravo.hcl`.
 
-use super::{CUE_FILE, SETTINGS_FILE};
+use super::SETTINGS_FILE;
 use crate::settings::field::{Field, Value};
 use crate::{Position, Settings, SpecErrors};
-use pravo_model::{Data, Diagnostic, Syntax};
+use pravo_model::{Data, Syntax};
 use pravo_terraform::{Host, OwnSetting, own_settings};
 
 /// Returns the settings, unless the file is absent or has none.
-pub(super) fn read(
-    host: &dyn Host,
-    workspace: &str,
-    warnings: &mut Vec<Diagnostic>,
-) -> Result<Option<Settings>, SpecErrors> {
+pub(super) fn read(host: &dyn Host, workspace: &str) -> Result<Option<Settings>, SpecErrors> {
     // A listing also has a link that leads nowhere, which must not count as no settings.
-    let mut names = host.list_inputs(".").unwrap_or_default();
+    let names = host.list_inputs(".").unwrap_or_default();
     if !names.iter().any(|it| it == SETTINGS_FILE) {
-        names.sort();
-        for name in names.iter().filter(|it| is_misnamed(it)) {
-            warnings.push(Diagnostic::warning(format!(
-                "{name} is not read; the settings are in {SETTINGS_FILE}, and the policies in \
-                 {CUE_FILE}"
-            )));
-        }
         return Ok(None);
     }
 
@@ -37,15 +26,6 @@ pub(super) fn read(
     (!top.fields.is_empty())
         .then(|| crate::settings::read::read(&top))
         .transpose()
-}
-
-fn is_misnamed(name: &str) -> bool {
-    let lower = name.to_lowercase();
-    let bare = lower
-        .trim_start_matches(['.', '_'])
-        .trim_end_matches(".txt")
-        .trim_end_matches(".json");
-    name != CUE_FILE && matches!(bare, "pravo.hcl" | "pravo.cue")
 }
 
 /// A group may be written as a block or as an object.
