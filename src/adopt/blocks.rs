@@ -1,6 +1,7 @@
 //! Translates the blocks of a root, and puts them into files.
 
 mod calls;
+mod conditions;
 mod coverage;
 mod left;
 mod resources;
@@ -183,6 +184,7 @@ impl Scope<'_> {
 
     fn output(&mut self, block: &Block) -> String {
         let name = &block.labels[0];
+        self.add_checks(&format!("output.{name}"), block);
         let field = self.output_field(name);
         if field != *name {
             self.remark(

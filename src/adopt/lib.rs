@@ -79,6 +79,14 @@ pub struct Remark {
     pub text: String,
 }
 
+impl Remark {
+    /// The code for a condition that the translation does not check.
+    pub const LOST_CONDITION: &str = "condition";
+
+    /// The code for a value that is sensitive in Terraform, and plain in the translation.
+    pub const PLAIN_SECRET: &str = "secret";
+}
+
 impl fmt::Display for Remark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.line {

@@ -25,6 +25,10 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+/// Says how a sensitive value stays hidden in the adopted root.
+const SECRET_ADVICE: &str = "give each sensitive variable only as TF_VAR_NAME, use such a variable \
+                             in place of sensitive(), and adopt again";
+
 /// The options of [`Project::adopt`]. Paths are relative to the folder.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -133,8 +137,10 @@ impl Project {
             let result = if only_looks {
                 look(&draft.project, &job, has_schemas)
             } else {
-                records::import(&mut draft, &job, &recorded, &mut adoption)
+                refuse_lost_guards(&adoption.remarks)
+                    .and_then(|()| records::import(&mut draft, &job, &recorded, &mut adoption))
                     .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
+                    .and_then(|()| refuse_unproven_secrets(&adoption))
             };
             match result {
                 // The first translation is the more readable one. If it does not evaluate, one more
@@ -163,6 +169,34 @@ impl Project {
         }
         Ok(adoption)
     }
+}
+
+/// Fails if the translation would accept what the folder refuses.
+fn refuse_lost_guards(remarks: &[Remark]) -> Result<(), Error> {
+    let lost = remarks
+        .iter()
+        .filter(|it| it.code == Remark::LOST_CONDITION);
+    match &Vec::from_iter(lost.map(|it| format!("{}:{}", it.file, it.line)))[..] {
+        [] => Ok(()),
+        places => Err(Error::failed(format!(
+            "the adopted root would not check the conditions at {}; remove them from the folder, \
+             adopt it, and write them in CUE",
+            pravo_plan::some_of(places)
+        ))),
+    }
+}
+
+/// Fails if a secret is a plain value in the translation, and the next plan has changes. Only the
+/// state tells which attributes have such a value, and it does not know those changes.
+fn refuse_unproven_secrets(adoption: &Adoption) -> Result<(), Error> {
+    let mut remarks = adoption.remarks.iter();
+    if adoption.changes > 0 && remarks.any(|it| it.code == Remark::PLAIN_SECRET) {
+        return Err(Error::failed(format!(
+            "the next plan has changes, which may show a value that is sensitive in Terraform; \
+             apply them with Terraform first, or {SECRET_ADVICE}"
+        )));
+    }
+    Ok(())
 }
 
 /// Names the guards of pravo's state in this folder. The adopted root starts without them.

@@ -1,6 +1,7 @@
 //! Says what becomes of each block and argument of Terraform's own language. Whatever is not known
 //! to be translated gets a remark, so nothing is dropped silently.
 
+use crate::Remark;
 use crate::scope::Scope;
 use pravo_hcl::{Block, Item};
 
@@ -48,9 +49,10 @@ fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
         }
         // The generated package refuses what the provider does not know.
         ("resource" | "data" | "ephemeral", _) => Fate::Translated,
+        (_, "precondition") if top != "module" => Fate::Translated,
         (_, "precondition" | "postcondition") => Fate::Remarked(
-            "condition",
-            format!("pravo does not check this {name}. Write it as a policy."),
+            Remark::LOST_CONDITION,
+            format!("pravo does not check this {name}. Write it as a constraint or a policy."),
         ),
 
         ("lifecycle", "enabled") => {
@@ -79,7 +81,7 @@ fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
         ("terraform", "encryption") => {
             let text = "the encryption block is left out, so the new state is not encrypted. Run \
                         \"pravo protect init --encrypt\".";
-            Fate::Remarked("secret", text.to_owned())
+            Fate::Remarked("encryption", text.to_owned())
         }
         ("terraform", _) => Fate::Remarked("argument", format!("{name} is left out.")),
         _ => Fate::Remarked("argument", left_out(name)),

@@ -99,6 +99,7 @@ impl Scope<'_> {
                 (!waits_for.is_empty()).then(|| format!("$depends_on: [{}]", waits_for.join(", "))),
             );
             fields.extend(scope.lifecycle(block));
+            fields.extend(scope.preconditions(block));
             let definition = format!("{}.#{definition}.{kind}", Instance::of(block).key());
             if fields.is_empty() {
                 definition

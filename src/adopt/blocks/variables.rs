@@ -4,6 +4,7 @@ use super::{Bodies, SECRETS, is_true, unmarked};
 
 use crate::code::{comment, member, quote};
 
+use crate::Remark;
 use crate::inputs::literal;
 use crate::providers::REMOTE_STATE;
 use crate::scope::Scope;
@@ -204,7 +205,7 @@ impl Scope<'_> {
             let advice = "which plans show unless the attribute is sensitive. Read it with pravo.#Env and sensitive: true.";
             self.remark(
                 block.line,
-                "secret",
+                Remark::PLAIN_SECRET,
                 format!("{name} is in {SECRETS}.cue as a plain value, {advice}"),
             );
         }
@@ -212,7 +213,7 @@ impl Scope<'_> {
             let mark = if is_secret { "sensitive" } else { "ephemeral" };
             self.remark(
                 block.line,
-                "secret",
+                Remark::PLAIN_SECRET,
                 unmarked(&format!("the {mark} variable {name}")),
             );
         }
@@ -220,7 +221,7 @@ impl Scope<'_> {
         if !is_secret && !is_ephemeral && self.shared.job.inputs.from_ignored_file.contains(name) {
             let text =
                 format!("{name} comes from a file that git ignores, so it is in {SECRETS}.cue.");
-            self.remark(block.line, "secret", text);
+            self.remark(block.line, "ignored", text);
         }
 
         let is_from_environment = self.shared.job.inputs.from_environment.contains(name);
@@ -232,35 +233,13 @@ impl Scope<'_> {
         // The value of a secret is not known while conditions are evaluated.
         let is_unknown = is_ephemeral && given.is_some() || is_secret && is_from_environment;
         if !is_unknown {
-            self.validations(block);
+            self.add_checks(name, block);
         } else if block.body.blocks().next().is_some() {
             let text =
                 format!("the validation of {name} is left out, since its value is a secret.");
-            self.remark(block.line, "secret", text);
+            self.remark(block.line, Remark::LOST_CONDITION, text);
         }
         text
-    }
-
-    /// Adds the checks for the `validation` blocks of a variable.
-    fn validations(&mut self, block: &Block) {
-        let name = &block.labels[0];
-        let rules = block.body.blocks().filter_map(|rule| {
-            Some((rule.body.get("condition")?, rule.body.get("error_message")?))
-        });
-        let mut checks = Vec::new();
-        for (condition, message) in rules {
-            let gaps = self.gaps;
-            let condition = self
-                .inline(condition, &Type::Bool)
-                .operand(crate::code::PRIMARY);
-            let message = quote(message.as_str().unwrap_or("this value is not valid").trim());
-            checks.extend(
-                (self.gaps == gaps).then(|| format!("if !{condition} {{error({message})}},")),
-            );
-        }
-        let check = (!checks.is_empty())
-            .then(|| format!("check: {}: [\n{}\n]", self.label(name), checks.join("\n")));
-        self.further_fields.extend(check);
     }
 
     /// Returns the fields that read a sensitive or ephemeral variable from `TF_VAR_NAME`.

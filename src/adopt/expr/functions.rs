@@ -75,7 +75,11 @@ impl Scope<'_> {
     ) -> Code {
         let name = name.strip_prefix("core::").unwrap_or(name);
         if name == "sensitive" {
-            self.remark(line, "secret", crate::blocks::unmarked("sensitive()"));
+            self.remark(
+                line,
+                crate::Remark::PLAIN_SECRET,
+                crate::blocks::unmarked("sensitive()"),
+            );
         }
 
         let direct = (!expands).then(|| {

@@ -1,5 +1,6 @@
 //! Evaluates a translation with the values of Terraform's state, and writes the records for it.
 
+use super::SECRET_ADVICE;
 use super::draft::DraftDirectory;
 use super::{Adoption, Recorded, Remark};
 use crate::context::Context;
@@ -74,10 +75,13 @@ pub(super) fn import(
 ) -> Result<(), Error> {
     let mut specification = evaluate(&draft.project, job.instances, true)?;
     refuse_pending_imports(job, &specification)?;
-    for (name, record) in job.instances {
-        if let Some(text) = lost_marks(job, &mut specification, name, record) {
-            adoption.remarks.push(recorded.remark("secret", text));
-        }
+    let instances = job.instances.iter();
+    let lost = instances.filter_map(|(name, it)| lost_marks(job, &mut specification, name, it));
+    if let lost @ [_, ..] = &Vec::from_iter(lost)[..] {
+        return Err(Error::failed(format!(
+            "pravo's plans would show values that are sensitive in Terraform: {}; {SECRET_ADVICE}",
+            pravo_plan::some_of(lost)
+        )));
     }
 
     let declared =
@@ -164,8 +168,7 @@ fn refuse_pending_imports(job: &Job<'_>, specification: &Specification) -> Resul
     }
 }
 
-/// Returns a remark if Terraform's state marks attributes as sensitive, and the translation does
-/// not.
+/// Names the attributes that Terraform's state marks as sensitive, and the translation does not.
 fn lost_marks(
     job: &Job<'_>,
     specification: &mut Specification,
@@ -199,10 +202,5 @@ fn lost_marks(
         .iter()
         .filter_map(|it| AttributePath::parse(it));
     let lost = Vec::from_iter(theirs.filter(is_lost).map(|path| path.to_string()));
-    (!lost.is_empty()).then(|| {
-        format!(
-            "{name} has sensitive values that pravo's plans may show: {}.",
-            lost.join(", ")
-        )
-    })
+    (!lost.is_empty()).then(|| format!("{} of {name}", lost.join(", ")))
 }
