@@ -111,8 +111,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
 /// OpenTofu overwrites it too, unless it could not get its lock.
 fn remove_earlier_plan(context: &Context, file: &Path, error: &Error) {
     let path = context.project.root().join(file);
-    let is_due = context.global.is_terraform
-        && !matches!(error, Error::Locked(_))
+    let is_due = !matches!(error, Error::Locked(_))
         && path.is_file()
         && context.project.saved_plan(file).is_ok();
 

@@ -1,6 +1,7 @@
 //! The private directory in which a translation is tried, inside the folder that is adopted.
 
 use crate::error::Error;
+use crate::platform::git;
 use crate::project::Project;
 use pravo_adopt::Translation;
 use std::collections::BTreeMap;
@@ -149,7 +150,7 @@ impl DraftDirectory {
             .iter()
             .filter(|(_, is_secret)| **is_secret)
             .map(|(path, _)| &**path);
-        ignore(folder, secrets).map_err(cannot(Path::new(".gitignore")))?;
+        git::ignore(folder, secrets).map_err(cannot(Path::new(".gitignore")))?;
         for (done, path) in paths.iter().enumerate() {
             let moved = make_parent(&folder.join(path))
                 .and_then(|()| fs::rename(draft.join(path), folder.join(path)));
@@ -203,17 +204,4 @@ fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
         }
     }
     Ok(())
-}
-
-/// Makes git ignore some files of a folder.
-fn ignore<'a>(folder: &Path, paths: impl Iterator<Item = &'a str>) -> io::Result<()> {
-    let lines = String::from_iter(paths.map(|path| format!("\n/{path}\n")));
-    if lines.is_empty() {
-        return Ok(());
-    }
-    OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(folder.join(".gitignore"))?
-        .write_all(lines.as_bytes())
 }

@@ -226,6 +226,25 @@ impl fmt::Debug for Git {
     }
 }
 
+/// Adds some paths to the `.gitignore` of their directory, unless it has them.
+pub(crate) fn ignore<'a>(directory: &Path, paths: impl Iterator<Item = &'a str>) -> io::Result<()> {
+    let file = directory.join(".gitignore");
+    let text = fs::read_to_string(&file).unwrap_or_default();
+    let lines = paths.map(|path| format!("/{path}"));
+    let new = lines.filter(|line| text.lines().all(|it| it != line));
+    let new = String::from_iter(new.map(|line| format!("\n{line}\n")));
+    if new.is_empty() {
+        return Ok(());
+    }
+
+    let mut options = fs::OpenOptions::new();
+    options
+        .create(true)
+        .append(true)
+        .open(file)?
+        .write_all(new.as_bytes())
+}
+
 /// Returns the directory that stands for a root in its checkout. That is the root itself, or the
 /// unit around it if it lies in the cache of a tool, where a clone is only that of a module.
 pub(crate) fn home_of(root: &Path) -> &Path {

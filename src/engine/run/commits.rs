@@ -6,7 +6,9 @@ use crate::kind::Variables;
 use crate::platform::git::{Snapshot, checkout_of, home_of, is_source};
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::{PluginInfo, Secrets};
+use pravo_model::Data;
 use pravo_model::{Diagnostic, InputFiles};
+use pravo_spec::Ephemeral;
 use pravo_spec::terraform::{has_configuration_file, has_cue_file};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Records;
@@ -52,11 +54,18 @@ pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
 /// same variables, but may not call them sensitive.
 pub(super) fn masked_errors(context: &Context, error: &Error) -> Vec<Diagnostic> {
     let mut secrets = Secrets::default();
-    if let Ok(mut own) = context.cached_config()
-        && let Some(folder) = own.evaluated().and_then(|it| it.as_terraform())
-    {
-        for value in folder.evaluation().configuration().secret_values() {
-            secrets.all(&value);
+    if let Ok(mut own) = context.cached_config() {
+        for ephemeral in own.declarations().ephemerals.iter() {
+            if let Ephemeral::Variable(name) | Ephemeral::Sensitive(name) = &ephemeral.what
+                && let Some(value) = context.platform.variable(name)
+            {
+                secrets.all(&Data::String(value));
+            }
+        }
+        if let Some(folder) = own.evaluated().and_then(|it| it.as_terraform()) {
+            for value in folder.evaluation().configuration().secret_values() {
+                secrets.all(&value);
+            }
         }
     }
 

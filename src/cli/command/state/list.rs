@@ -48,7 +48,7 @@ impl Filter {
 /// Runs the command.
 pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     // An unset variable of the shell would otherwise select everything.
-    if context.global.is_terraform && filter.prefixes.iter().any(String::is_empty) {
+    if filter.prefixes.iter().any(String::is_empty) {
         return Err(Failure::new(
             "an address is empty; leave it out to list all resources",
         ));

@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
 use crate::invocation::plugins::warn_of_missing_configuration;
 use crate::kind::folder::init::install_called;
+use crate::platform::git;
 use crate::providers::{constraints, installer_for};
 use packages::Module;
 use pravo_actors::FoundProvider;
@@ -33,6 +34,7 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     }
     if made {
         module.ignore_generated()?;
+        ignore_state_before_git(context)?;
     }
     if context.root.join(TERRAFORM_LOCK_FILE).exists() && !context.root.join(LOCK_FILE).exists() {
         context.warn(&format!(
@@ -93,6 +95,16 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         was_incomplete: early,
         loads,
     })
+}
+
+/// Keeps a later `git init` from staging the usual state. In a work tree a state has a `.gitignore`
+/// of its own, but outside of one the specification lists all its files.
+fn ignore_state_before_git(context: &Context) -> Result<(), Error> {
+    if git::checkout_of(&context.root).is_some() {
+        return Ok(());
+    }
+    git::ignore(&context.root, ["pravo.state/"].into_iter())
+        .map_err(|error| Error::failed(format!("cannot write .gitignore: {error}")))
 }
 
 /// Checks that the directory has readable CUE files.
