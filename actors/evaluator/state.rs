@@ -637,6 +637,14 @@ impl EvalState {
         match imported.flatten() {
             None => Ok(Some(id)),
             Some(was) if was.is_empty() || was == id.to_string() => Ok(None),
+            // A mistyped ID is simply corrected, as long as only a plan has used it.
+            Some(_)
+                if self
+                    .record(index)
+                    .is_some_and(|it| it.extras.is_planned_import) =>
+            {
+                Ok(Some(id))
+            }
             Some(was) => self.redact_errors(wrong(format!(
                 "the object {was:?} was imported here already; to import another one, run {} first",
                 graph.command(&format!("state rm {}", graph.spelling.argument(address)))

@@ -10,7 +10,7 @@ use crate::plugin::PluginError;
 use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::secrets::Secrets;
-use crate::transaction::Import;
+use crate::transaction::{Import, UndoImport};
 use pravo_model::branch::WriteOrigin;
 use pravo_model::{Operation, Record, Severity};
 use pravo_plan::{Reason, Triggers};
@@ -121,7 +121,8 @@ pub(super) async fn import(
     Ok(())
 }
 
-/// Writes the record of an imported object, unless the plan writes no imports.
+/// Writes the record of an imported object, unless the plan writes no imports. It takes the place
+/// of another object that an earlier plan has imported.
 async fn keep(
     context: &NodeContext,
     work: &PlanWork,
@@ -137,8 +138,13 @@ async fn keep(
         });
     }
 
+    let has_ended = |_| RunError::failed("the transaction ended");
+    if let Some(earlier) = &work.record {
+        let undone = work.transaction.send(UndoImport(Versioned::clone(earlier)));
+        undone.await.map_err(has_ended)??;
+    }
     let kept = work.transaction.send(Import(record)).await;
-    kept.map_err(|_| RunError::failed("the transaction ended"))?
+    kept.map_err(has_ended)?
 }
 
 /// Imports the object and then reads it, because the result of an import is incomplete.

@@ -87,7 +87,6 @@ impl PlanRun<'_> {
     }
 
     /// Removes the records that a plan imported for a resource that has no `$import` in this text.
-    /// One that no resource claims stays, and the plan shows that it is forgotten.
     async fn undo_imports(&mut self) -> Result<(), RunError> {
         let (graph, records) = (&self.context.graph, self.results.records.clone());
         let planned = records.indexed().filter(|(_, record)| {
@@ -104,7 +103,7 @@ impl PlanRun<'_> {
             let is_undone = match index {
                 Some(index) if self.answered[index] || graph.undecided.holds(index) => false,
                 Some(index) => !graph.nodes[index].decl.imports,
-                None => named.contains(&record.addr),
+                None => named.contains(&record.addr) || !graph.undecided.keeps(record),
             };
             if !is_undone {
                 continue;
