@@ -44,7 +44,7 @@ pub(crate) struct FindUnused(pub(crate) Vec<NewAnswer>);
 #[rtype(result = "Vec<Linked>")]
 pub(crate) struct FindLinks(pub(crate) LinkQuestion);
 
-/// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
+/// Checks the conditions of a root with the values of these nodes. Returns the
 /// warnings.
 #[derive(Message)]
 #[rtype(result = "Result<Vec<Diagnostic>, SpecErrors>")]

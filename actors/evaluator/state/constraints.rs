@@ -33,17 +33,17 @@ impl EvalState {
         self.redact_errors(checked)
     }
 
-    /// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
-    /// warnings.
+    /// Checks the conditions of a root with the values of these nodes. Returns the warnings.
     pub(crate) fn check_conditions(
         &mut self,
         nodes: &[usize],
     ) -> Result<Vec<Diagnostic>, SpecErrors> {
+        // The cache has stood in for all nodes, so an earlier plan has checked these very values.
+        if self.spec.evaluated().is_none() {
+            return Ok(Vec::new());
+        }
         self.fill(nodes)?;
-        let checked = self
-            .spec
-            .evaluated()
-            .map_or(Ok(Vec::new()), |root| root.check());
+        let checked = self.spec.language()?.check();
 
         let mut warnings = self.redact_errors(checked)?;
         for warning in &mut warnings {

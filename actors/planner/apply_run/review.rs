@@ -15,7 +15,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 impl ApplyRun<'_> {
-    /// Checks the conditions of a Terraform folder again, now that all values are known.
+    /// Checks the conditions of a root again, now that all values are known.
     pub(super) async fn check_conditions(&self) -> Result<(), RunError> {
         let Some(nodes) = self.nodes_with_conditions(self.unapplied()) else {
             return Ok(());

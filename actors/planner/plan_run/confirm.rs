@@ -9,7 +9,7 @@ use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, Diagnostic, Mode, Spelling};
 use pravo_plan::Action;
 
-/// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
+/// Checks the conditions of a root, and returns the warnings of its `check` blocks.
 pub(super) async fn check_conditions(
     context: &RunContext,
     results: &PlanResults,

@@ -13,6 +13,7 @@
 mod build;
 mod calls;
 mod check;
+mod constraints;
 mod containers;
 mod doubts;
 mod edges;
@@ -92,6 +93,7 @@ pub struct Specification {
     reads: AttributeReads,
     /// The open containers, including those that only recorded values decide.
     open: Vec<OpenContainer>,
+    constraints: constraints::Constraints,
 
     providers: Vec<ProviderDecl>,
     /// The path of each provider.
@@ -183,7 +185,9 @@ impl Specification {
             .map(|links| links.dependencies.iter().filter_map(number_of).collect())
             .collect();
 
+        let of_calls = self.calls.declarations();
         Declarations {
+            checked: self.constraints.checked_with(of_calls.checked.clone()),
             settings: self.settings.clone(),
             providers: self.providers.clone(),
             provider_dependencies: self.provider_dependencies.clone(),
@@ -199,7 +203,7 @@ impl Specification {
             counts: self.counts,
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
-            ..self.calls.declarations()
+            ..of_calls
         }
     }
 

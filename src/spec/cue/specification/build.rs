@@ -15,6 +15,7 @@ pub(super) mod handed_on;
 pub(super) use declare::built;
 
 use super::calls::Calls;
+use super::constraints::Constraints;
 use super::edges::Edges;
 use super::environment::{
     Answers, Environment, RemoteBlocks, check_variable_names, mark_planned_outputs,
@@ -123,6 +124,8 @@ impl Specification {
         doubts::check_inputs(&mut view, &mut graph, &found)?;
         let warnings = calls.warnings(&mut view);
         let alias_warnings = doubts::about_copies(&mut view, &found, &copies(&found, &nodes));
+        let constraints =
+            Constraints::among(&open_values, &open, &mut view, &mut graph, &found, &edges);
         let rules = policy::declared(&mut view, &found, &mut graph)?;
 
         Ok(Self {
@@ -146,6 +149,7 @@ impl Specification {
             settings,
             ephemerals,
             open,
+            constraints,
             providers,
             outputs,
             rules,

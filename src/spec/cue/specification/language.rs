@@ -160,6 +160,7 @@ impl Language for Specification {
     }
 
     fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        self.check_constraints()?;
         self.check_calls()
     }
 
