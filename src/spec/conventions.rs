@@ -1,7 +1,8 @@
 //! The rules in which languages differ, as data.
 //!
-//! The actors never ask which language a root has in order to decide something. A rule that differs
-//! gets a field here, which is named for what it does.
+//! The actors never ask which language a root has in order to decide something. A rule differs only
+//! where the specification of pravo demands one thing of CUE, and OpenTofu does another in a folder.
+//! Each such field quotes that demand, and decides only what it names.
 
 use pravo_model::Syntax;
 use serde::{Deserialize, Serialize};
@@ -16,23 +17,29 @@ pub struct Conventions {
     pub contains_hcl: bool,
     /// The part of a test that the root is loaded for, if any.
     pub test: Option<TestPhase>,
-    /// True if a plan records the time of a read even where no refresh age will use it.
+    /// True if a plan records the time of a read even where no refresh age will use it. In CUE, "a
+    /// refresh that happens during a plan is written back to the record with a new refresh time".
     pub records_every_read: bool,
-    /// True if `-refresh=all` also starts the providers that no node needs.
+    /// True if `-refresh=all` also starts the providers that no node needs. In CUE it "starts every
+    /// provider", and so finds a wrong credential.
     pub starts_unused_providers: bool,
-    /// True if a plan refreshes what depends on the clock, on the disk, or on an edited file.
+    /// True if a quick plan also refreshes generated files, and the inputs of edited loops and
+    /// outputs. In CUE, "a resource that is neither reached nor an input is not upgraded, not read".
     pub sees_local_changes: bool,
-    /// True if the refresh age of the root holds for data sources too. One that reads a file of the
-    /// checkout would then hide an edit.
+    /// True if the refresh age of the root holds for data sources too. In CUE, "an estate with many
+    /// data sources sets an age".
     pub age_covers_data_sources: bool,
-    /// True if a plan leaves out a data source whose new answer nothing uses.
+    /// True if a plan leaves out a data source whose new answer nothing uses. In CUE, "a data source
+    /// whose read returned something other than its record" is a part of the plan.
     pub hides_unused_answers: bool,
-    /// True if a plan leaves its refreshes, moves and imports to the apply, and writes nothing
-    /// itself. A move or an import then counts as a change.
+    /// True if a plan leaves its refreshes, moves and imports to the apply. In CUE, a plan "can
+    /// write to the state: refreshed records, moved records and imported records".
     pub carries_writes: bool,
-    /// True if `-refresh=false` still reads data sources.
+    /// True if `-refresh=false` still reads data sources. In CUE, "the plan says that nothing was
+    /// read".
     pub always_reads_data: bool,
-    /// True if the summary of a plan tells apart the drift that leads to no change.
+    /// True if the summary of a plan leaves out the drift that leads to no change. In CUE, "a
+    /// resource whose attributes changed, or whose object is gone, is drift".
     pub counts_harmless_drift: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
