@@ -150,6 +150,7 @@ impl Run {
         let context = &mut context.clone();
         context.early_plugins = Arc::downgrade(&early_plugins);
 
+        validate::refuse_unread_files(context)?;
         let specification = load(context, options.destroys())?;
         let opened = open_state(context, &specification, &options)?;
         Self::with(context, specification, opened, options, mode, cancel)
@@ -555,7 +556,6 @@ fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, emit: impl Fn(Ev
 /// # Errors
 /// Fails if that part is wrong.
 pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Error> {
-    validate::refuse_unread_files(context)?;
     if destroy {
         return context.for_destroy();
     }

@@ -150,12 +150,8 @@ pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
 
 /// Fails if the root has resources, policies or settings in a file that is not read.
 pub(crate) fn refuse_unread_files(context: &Context) -> Result<(), Error> {
-    let (files, syntax) = (context.files(), context.spelling().syntax);
-    Ok(pravo_spec::refuse_unread_files(
-        files,
-        &context.root,
-        syntax,
-    )?)
+    let (options, syntax) = (context.load_options(), context.spelling().syntax);
+    Ok(pravo_spec::refuse_unread_files(&options, syntax)?)
 }
 
 /// Returns a warning for each part of a declared rule that looks like a mistake.

@@ -1,30 +1,39 @@
 //! Refuses a root with a file that is plainly meant for pravo, under a name that it does not read.
 //!
 //! A plan would destroy the resources of such a file, or go on without its policies and settings.
-//! Only the words of a file are looked at, so the files of other tools need not be valid.
+//! The words of a file mostly tell. Otherwise the root is evaluated with and without it.
 
 use crate::terraform::{CUE_FILE, SETTINGS_FILE};
-use crate::{SpecErrors, decode};
+use crate::{LoadOptions, SpecErrors, Specification, decode};
 use pravo_model::diagnostic::tokens::{Kind, tokens};
-use pravo_model::{Diagnostic, InputFiles, Syntax};
-use std::path::Path;
+use pravo_model::{Diagnostic, Syntax};
+
+/// The words with which a field declares something for pravo, in a folder and in a root in CUE.
+const OF_FOLDER: [&str; 2] = ["#Policy", "$settings"];
+const OF_CUE: [&str; 5] = ["#Resource", "#Data", "#Module", "#Output", "$lifecycle"];
+
+/// What the words of a file say about it.
+#[derive(Debug, PartialEq)]
+enum Reading {
+    Harmless,
+    Declares,
+    /// It has visible fields, which a definition or a pattern may turn into resources.
+    MayDeclare,
+}
 
 /// Fails if a root has resources, policies or settings in a file that is not read.
 ///
 /// # Errors
 /// Names each such file, with the way to have it read.
-pub fn refuse_unread_files(
-    files: &InputFiles,
-    root: &Path,
-    syntax: Syntax,
-) -> Result<(), SpecErrors> {
+pub fn refuse_unread_files(options: &LoadOptions, syntax: Syntax) -> Result<(), SpecErrors> {
     // Whatever loads the root reports a directory that can't be read.
-    let mut names = files.names(root).unwrap_or_default();
+    let files = &options.files;
+    let mut names = files.names(&options.root).unwrap_or_default();
     names.sort();
 
     let mut errors = Vec::new();
     for name in names {
-        let path = root.join(&name);
+        let path = options.root.join(&name);
         let Some(advice) = advice_for(&name, syntax) else {
             continue;
         };
@@ -34,16 +43,46 @@ pub fn refuse_unread_files(
             continue;
         }
         let summary = match files.live().read(&path) {
-            Ok(bytes) if !is_meant_for_pravo(&name, &decode(&bytes).text, syntax) => continue,
-            Ok(_) => {
-                format!("{name} would have no effect, because pravo reads no file of that name")
-            }
+            Ok(bytes) if !has_declarations(options, &name, &bytes, syntax) => continue,
+            Ok(_) => format!("{name} would have no effect, because no file of that name is read"),
             Err(error) => format!("cannot read {name}: {error}"),
         };
         let help = format!("{advice}; if it is not meant for this root, move it elsewhere");
         errors.push(Diagnostic::error(summary).with_help(help));
     }
     SpecErrors::from(errors).into_result()
+}
+
+fn has_declarations(options: &LoadOptions, name: &str, bytes: &[u8], syntax: Syntax) -> bool {
+    match reading_of(name, &decode(bytes).text, syntax) {
+        Reading::Harmless => false,
+        Reading::Declares => true,
+        Reading::MayDeclare => adds_declarations(options, bytes),
+    }
+}
+
+/// Returns true if the root declares more when a text is one of its sources. A text that does not
+/// evaluate with the root is no part of it.
+fn adds_declarations(options: &LoadOptions, bytes: &[u8]) -> bool {
+    let mut options = options.clone();
+    options.environment = options.environment.without_outputs();
+    options.files = options.files.live().frozen();
+    let count = |options: &LoadOptions| {
+        let root = Specification::load(options).ok()?;
+        let declared = root.summary();
+        Some(
+            declared.nodes.len()
+                + declared.outputs.len()
+                + declared.rules.len()
+                + declared.open.len(),
+        )
+    };
+
+    let without = count(&options);
+    options
+        .files
+        .note_written(&options.root.join("unread file.cue"), bytes);
+    without.is_some() && count(&options) > without
 }
 
 /// Says what to do with a file whose name is like one that pravo reads. Returns `None` for a file
@@ -55,9 +94,11 @@ fn advice_for(name: &str, syntax: Syntax) -> Option<String> {
             Some(format!("write the settings in {SETTINGS_FILE}"))
         }
         Syntax::Terraform => is_unread_cue(name).then(|| format!("write it in {CUE_FILE}")),
-        Syntax::Cue if is_like(name, SETTINGS_FILE) => {
-            Some("write its settings as $settings".to_owned())
-        }
+        Syntax::Cue if name == CUE_FILE || is_like(name, SETTINGS_FILE) => Some(
+            "only a Terraform folder reads it, which has .tf files and no other .cue file; in CUE, \
+             write $settings and policies in any source file"
+                .to_owned(),
+        ),
         Syntax::Cue => is_unread_cue(name).then(|| {
             "give it a name that ends in .cue, but not in _test.cue or _tool.cue, and that begins \
              with a letter"
@@ -82,28 +123,32 @@ fn is_unread_cue(name: &str) -> bool {
     (is_skipped || is_misnamed) && !name.starts_with('.') || name == ".pravo.cue"
 }
 
-fn is_meant_for_pravo(name: &str, text: &str, syntax: Syntax) -> bool {
-    if is_like(name, SETTINGS_FILE) {
-        return !text.trim().is_empty();
+fn reading_of(name: &str, text: &str, syntax: Syntax) -> Reading {
+    if is_like(name, SETTINGS_FILE) && !text.trim().is_empty() {
+        return Reading::Declares;
     }
 
-    let fields = top_level_words(text);
-    if name.ends_with("_test.cue") && fields.iter().any(|it| it[0] == crate::suite::TESTS) {
-        return false;
+    let mut fields = top_level_words(text);
+    if name.ends_with("_test.cue") && fields.iter().any(|it| it.contains(&crate::suite::TESTS)) {
+        return Reading::Harmless;
     }
 
-    // Resources, outputs and policies are made from definitions, and pravo's fields begin with `$`.
-    let counts = |word: &&str| match syntax {
-        Syntax::Terraform => ["#Policy", "$settings"].contains(word),
-        Syntax::Cue => word.len() > 1 && word.starts_with(['#', '$']),
-    };
-    let is_searched = |label: &str| {
+    let has_package = fields.iter().any(|it| it[0] == "package");
+    let is_visible = |label: &str| {
         let is_task = label == "command" && name.ends_with("_tool.cue");
-        !label.starts_with(['#', '_']) && label != "let" && !is_task
+        !label.starts_with(['#', '_']) && !["package", "import", "let"].contains(&label) && !is_task
     };
-    fields
-        .iter()
-        .any(|words| is_searched(words[0]) && words.iter().any(counts))
+    fields.retain(|it| is_visible(it[0]));
+
+    let is_cue = syntax == Syntax::Cue;
+    let declares = |word: &&str| OF_FOLDER.contains(word) || is_cue && OF_CUE.contains(word);
+    if fields.iter().flatten().any(declares) {
+        Reading::Declares
+    } else if is_cue && has_package && !fields.is_empty() {
+        Reading::MayDeclare
+    } else {
+        Reading::Harmless
+    }
 }
 
 /// Returns the names and strings of each declaration at the top of a file. None is empty.
@@ -133,7 +178,7 @@ mod tests {
     use super::*;
 
     fn is_refused(name: &str, text: &str, syntax: Syntax) -> bool {
-        advice_for(name, syntax).is_some() && is_meant_for_pravo(name, text, syntax)
+        advice_for(name, syntax).is_some() && reading_of(name, text, syntax) == Reading::Declares
     }
 
     #[test]
@@ -144,7 +189,7 @@ mod tests {
             ("admin_tool.cue", resource, true),
             ("_db.cue", resource, true),
             ("db.cue.txt", resource, true),
-            ("shop_test.cue", "shop: #Site & {name: 1}", true),
+            ("a_test.cue", "for n in [1] {$tests: a: #Output}", false),
             ("_guard.cue", "db: $lifecycle: prevent_destroy: true", true),
             ("pravo.hcl", "state { path = \"x\" }", true),
             ("db.cue", resource, false),
@@ -153,6 +198,7 @@ mod tests {
             ("a_test.cue", "site: #Site\n$tests: a: pravo.#Test", false),
             ("a_test.cue", "#Case: #Site\n_site: #Site", false),
             ("a_tool.cue", "command: a: {\n\tb: $after: c\n}", false),
+            ("_raw.cue", r##""a": #"b."c""#"##, false),
             ("_map.cue", "\"aws_vpc.this[0]\": \"net.main\" // #1", false),
         ];
         for (name, text, expected) in cases {
