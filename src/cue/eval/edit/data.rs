@@ -117,12 +117,11 @@ impl Program {
         })
     }
 
-    /// Returns every label that a reference or a selector names.
-    pub fn referenced_labels(&self) -> std::collections::HashSet<Label> {
+    /// Returns every label that a selector names.
+    pub fn selected_labels(&self) -> std::collections::HashSet<Label> {
         let all = (1..self.exprs.len()).map(|index| self.expr(XId(index as u32)));
         all.filter_map(|expr| match expr {
-            crate::eval::model::program::Expr::Field { label, .. }
-            | crate::eval::model::program::Expr::Selector { sel: label, .. } => Some(label),
+            crate::eval::model::program::Expr::Selector { sel: label, .. } => Some(label),
             _ => None,
         })
         .collect()

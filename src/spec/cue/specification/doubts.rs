@@ -94,16 +94,13 @@ fn is_left_open(view: &View, v: VId) -> bool {
     view.ev.noted_unknown(v).is_none() && view.unmade(v).is_none() && view.position(v).is_some()
 }
 
-/// Returns the definition inside a module's instance that the value at a path is taken from.
+/// Returns the input of a module's instance, or the part of one, that a value is taken from.
 fn open_input(view: &mut View, path: &[Label]) -> Option<Path> {
     let sources = view.taken_from(path).into_iter();
     sources.map(|(source, _)| source).find(|source| {
-        let Some((last, instance)) = source.split_last() else {
-            return false;
-        };
-        let is_instance = !instance.is_empty() && !instance.iter().any(|l| l.is_definition());
+        let input = source.iter().position(|it| it.is_definition());
         let value = view.vertex(source).map(|v| view.shape(v));
-        last.is_definition() && is_instance && value == Some(Shape::Open)
+        input.is_some_and(|at| at > 0) && value == Some(Shape::Open)
     })
 }
 
@@ -117,26 +114,37 @@ fn undeclared_inputs(view: &mut View, errors: &mut Vec<Diagnostic>) {
         let Some(inner) = inner.filter(|inner| view.ev.field(*inner, kind).is_none()) else {
             continue;
         };
-        for arc in view.ev.arcs(inner) {
-            let label = view.ev.label(*arc);
+        for arc in view.ev.arcs(inner).to_vec() {
+            let label = view.ev.label(arc);
             if label.is_definition()
-                && view.ev.arc_type(*arc) == ArcType::Member
+                && view.ev.arc_type(arc) == ArcType::Member
                 && view.ev.is_closed(inner)
-                && !view.ev.is_from_definition(*arc)
+                && !view.ev.is_from_definition(arc)
                 && !read
-                    .get_or_insert_with(|| view.ev.program.referenced_labels())
+                    .get_or_insert_with(|| view.ev.program.selected_labels())
                     .contains(&label)
+                && !is_read_in(view, inner, arc)
             {
-                let name = view.text(&view.ev.path(*arc));
+                let name = view.text(&view.ev.path(arc));
                 let text =
                     format!("{name} has no effect, because the module declares no such input");
                 let error = Diagnostic::error(text).with_code(codes::UNKNOWN_FIELD);
-                let error = error.at(view.position(*arc).as_ref());
+                let error = error.at(view.position(arc).as_ref());
                 errors.push(error.with_help("correct its name, or remove it"));
             }
         }
         stack.extend(view.searched(inner));
     }
+}
+
+/// Returns true if a part of a struct, hidden or not, refers to one of its fields.
+fn is_read_in(view: &mut View, instance: VId, field: VId) -> bool {
+    let wanted = view.ev.path(field);
+    let parts = [&[instance][..], &view.hidden_children(instance)].concat();
+    parts.into_iter().any(|part| {
+        let references = view.written_references(&view.ev.path(part));
+        references.iter().any(|it| it.path.starts_with(&wanted))
+    })
 }
 
 fn warning(text: String, position: Option<Position>) -> Diagnostic {
