@@ -98,8 +98,8 @@ impl Git {
         self.text(&["check-ignore", "--quiet", "--", &path]).is_ok()
     }
 
-    /// Returns the differences of all commits that have changed a file, unless some are missing.
-    pub(crate) fn whole_history_of(&self, path: &Path) -> Option<String> {
+    /// Returns true if a branch has a text in a file, and no commit of this checkout has had it.
+    pub(crate) fn gains_text(&self, path: &Path, text: &str) -> bool {
         let path = path.to_string_lossy();
         let log = [
             "log",
@@ -111,7 +111,19 @@ impl Git {
             "--",
             &path,
         ];
-        (!self.is_shallow().ok()?).then(|| self.text(&log).ok())?
+        let is_unknown_here =
+            || self.is_shallow() == Ok(false) && self.text(&log).is_ok_and(|it| !it.contains(text));
+
+        let tips = [
+            "for-each-ref",
+            "--format=%(objectname)",
+            "refs/heads",
+            "refs/remotes",
+        ];
+        let tips = self.text(&tips).unwrap_or_default();
+        let mut search = vec!["grep", "--quiet", "--fixed-strings", "-e", text];
+        search.extend(tips.lines().chain(["--", &path]));
+        !tips.is_empty() && self.text(&search).is_ok() && is_unknown_here()
     }
 
     /// Returns true if the clone lacks older commits.

@@ -44,9 +44,8 @@ impl Storage {
         let access = self
             .access(location)
             .map_err(|problem| format!("state at {location} is sealed, and {problem}"))?;
-        let own_key = access.identity.key();
         let sealed = self.wait(Sealed::open(stored.clone(), access))?;
-        let is_newcomer = |it: &Member| self.has_never_listed(&it.key, &own_key);
+        let is_newcomer = |it: &Member| self.git().gains_text(&self.readers_file(), &it.key);
         let sealed = Arc::new(sealed.without_removed_readers(is_newcomer));
         self.watch(location, &sealed)?;
         sealed
@@ -54,13 +53,6 @@ impl Storage {
             .into_iter()
             .for_each(|text| self.warn_once(text));
         Ok((stored.through(sealed.clone()), Some(sealed)))
-    }
-
-    /// Returns true if git shows that the readers file of this checkout has never had a key. Only a
-    /// history that has the `own` key is known to cover that file.
-    fn has_never_listed(&self, key: &str, own: &str) -> bool {
-        let history = self.git().whole_history_of(&self.readers_file());
-        history.is_some_and(|it| it.contains(own) && !it.contains(key))
     }
 
     /// Opens a copy of a state. It may be clear, or older than what this machine has seen.

@@ -146,7 +146,10 @@ fn another_keyring_or_a_clear_state_is_refused_or_told() {
 #[test]
 fn an_edit_of_the_readers_file_gives_no_rights() {
     let estate = seal(applied(&format!("{CAREFUL}a: T")));
-    readers(&estate, "ada:admin dan:admin mal:admin");
+    readers(
+        &estate,
+        "ada:admin dan:admin eve:writer rae:reader mal:admin",
+    );
     estate.by("dan").ends(5, "destroy -auto-approve");
     for line in [REKEY, "protect off --yes"] {
         has(&estate.by("dan").ends(1, line), "dan has the role writer");
@@ -154,6 +157,52 @@ fn an_edit_of_the_readers_file_gives_no_rights() {
     }
     shell(&estate, &format!("rm {READERS}"));
     has(&estate.by("dan").ends(1, APPLY), "readers.txt is missing");
+}
+
+#[test]
+fn nothing_is_written_for_a_removed_reader_until_the_rekey() {
+    let estate = seal(applied("a: T"));
+    readers(&estate, "ada:admin dan:writer eve:writer");
+
+    let replace = "apply -auto-approve -replace a";
+    has(
+        &estate.by("dan").ends(1, replace),
+        "is still sealed for rae,",
+    );
+    estate.ends(0, "plan -replace a -out p");
+    has(
+        &estate.by("rae").ends(1, "show p"),
+        "not for the key of rae",
+    );
+
+    estate.by("ada").ends(0, REKEY);
+    estate.by("dan").ends(0, replace);
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn a_checkout_that_is_only_older_than_a_newcomer_applies_followed_with_git() {
+    let estate = seal(applied("a: T"));
+    let commit = "git add -A; git -c user.name=a -c user.email=a@example.com commit -qm readers";
+    shell(
+        &estate,
+        &format!("git init -q -b main; {commit}; git branch old"),
+    );
+    readers(
+        &estate,
+        "ada:admin dan:writer eve:writer rae:reader new:reader",
+    );
+    estate.by("ada").ends(0, REKEY);
+    shell(&estate, commit);
+
+    let replace = "apply -auto-approve -replace a";
+    readers(&estate, TEAM);
+    has(
+        &estate.by("dan").ends(1, replace),
+        "is still sealed for new,",
+    );
+    shell(&estate, "git checkout -qf old");
+    estate.ends(0, replace);
 }
 
 #[test]
