@@ -163,6 +163,13 @@ impl Invocation {
         Git::new(&self.root, &self.platform, self.files())
     }
 
+    /// Returns true if the command is meant to act for somebody, whose name is missing.
+    pub(crate) fn has_empty_actor(&self) -> bool {
+        let given = self.options.actor.clone();
+        let given = given.or_else(|| self.platform.public_variable("PRAVO_ACTOR").ok());
+        given.is_some_and(|it| it.trim().is_empty())
+    }
+
     /// Returns the locker of this command for a state.
     pub(crate) fn locker(&self, state: State) -> Locker {
         Locker::new(

@@ -83,6 +83,12 @@ impl Planned {
         let id = draft.as_ref().map(|it| it.summary.id.clone());
 
         let demand = self.document.verdict().approvals_needed.as_ref();
+        if draft.is_some() && demand.is_some_and(|it| !it.own) && self.context.has_empty_actor() {
+            return Err(Error::failed(
+                "the actor is empty, so its author could approve this plan; give -actor or \
+                 PRAVO_ACTOR the author's name, or leave both out",
+            ));
+        }
         if let Some(actor) = draft
             .as_ref()
             .and_then(|it| store.unknown_author(&it.summary))

@@ -24,13 +24,13 @@ fn an_approval_counts_for_one_plan_while_its_key_is_a_writer() {
     has(&estate.by("eve").ends(5, apply), "and has 0");
     estate.ends(0, approve);
     estate.by("dan").ends(5, &format!("apply {other}"));
-    for people in ["ada:admin dan:writer eve:reader", "ada:admin dan:writer"] {
-        readers(&estate, people);
-        has(
-            &estate.by("dan").ends(5, apply),
-            "the approval of eve does not count",
-        );
-    }
+    readers(&estate, "ada:admin dan:writer eve:reader rae:reader");
+    has(
+        &estate.by("dan").ends(5, apply),
+        "the approval of eve does not count",
+    );
+    readers(&estate, "ada:admin dan:writer rae:reader");
+    has(&estate.by("dan").ends(1, apply), "is still sealed for eve,");
     readers(&estate, TEAM);
     estate.ends(0, REKEY);
     estate.by("dan").ends(0, apply);
@@ -231,4 +231,19 @@ fn reads_moves_and_changes_of_lifecycle_are_judged_and_can_be_approved() {
     let moved = "a: T; c: T & {name: \"b\", $from: \"b\"}; l: L & {name: \"x\"}";
     edit(&estate, &format!("{rule}{moved}"));
     estate.ends(5, APPLY);
+}
+
+#[test]
+fn no_approval_counts_if_no_key_has_the_name_of_the_author() {
+    let estate = seal(applied(&format!("{CAREFUL}a: T")));
+    has(
+        &estate.by("dan").ends(1, "plan -destroy -store -actor="),
+        "the actor is empty",
+    );
+    let id = store(&estate, "-destroy -actor eve-at-work");
+
+    let approval = estate.by("eve").ends(0, &format!("plan approve {id}"));
+    has(&approval, "who could be you");
+    let refusal = estate.by("dan").ends(5, &format!("apply {id}"));
+    has(&refusal, "has 0. No key is named \"eve-at-work\"");
 }
