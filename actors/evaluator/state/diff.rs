@@ -274,10 +274,17 @@ impl EvalState {
                 Mode::Data => is_new_question(causes),
             },
             has_other_files: false,
+            has_newer_input: node.decl.mode == Mode::Data && self.has_newer_input(index),
             has_lasting_answer: !self.input.full
                 && record.is_some_and(|it| self.graph.trusts_answer(index, it)),
             always_reads_data: self.graph.conventions.always_reads_data,
         }
+    }
+
+    fn has_newer_input(&self, index: usize) -> bool {
+        let read_at = self.record(index).and_then(|it| it.refreshed_at);
+        let mut inputs = self.graph.inputs(index).filter_map(|it| self.record(it));
+        inputs.any(|it| it.applied_at > read_at)
     }
 
     /// Decides if a node is read. A plan reads no resource twice, except under a changed provider

@@ -1,6 +1,7 @@
 //! Decides where a plan gets the values of a node from: its provider, its record, or the apply.
 
 use super::{ReadCause, Refresh, RefreshInputs, has_other_provider_config, lock_left, read_cause};
+use crate::Age;
 use crate::Reason;
 use pravo_model::{Mode, Record, Time};
 
@@ -21,6 +22,8 @@ pub struct ReadFacts<'a> {
     pub is_new_question: bool,
     /// True if the files that the configuration names differ from the recorded ones.
     pub has_other_files: bool,
+    /// True if a resource that a data source depends on was applied after its last read.
+    pub has_newer_input: bool,
     /// True if this plan may keep the answer of a data source that follows from its arguments.
     pub has_lasting_answer: bool,
     /// True if `-refresh=false` concerns only resources, as it does in Terraform.
@@ -98,7 +101,9 @@ fn cause_for_data_source(facts: &ReadFacts<'_>, now: Time) -> Option<ReadCause> 
     // A policy document gives the same answer to the same arguments, so a quick plan keeps it.
     let is_kept = facts.has_lasting_answer && inputs.refresh != Refresh::Expired;
     let refreshed_at = facts.record.and_then(|it| it.refreshed_at);
-    if !is_kept && inputs.age.is_older(refreshed_at, now) {
+    let has_age_ended = inputs.age.is_older(refreshed_at, now)
+        || facts.has_newer_input && *inputs.age != Age::Never;
+    if !is_kept && has_age_ended {
         return Some(ReadCause::Older);
     }
     facts

@@ -336,6 +336,10 @@ fn a_node_is_read_reused_or_left_to_the_apply() {
         ),
         ("data, young", ["reuse"; 4]),
         (
+            "data, young, newer input",
+            ["reuse", "read or reuse", "read", "read"],
+        ),
+        (
             "data, young, other files",
             ["reuse", "read or reuse", "read", "read"],
         ),
@@ -372,6 +376,7 @@ fn a_node_is_read_reused_or_left_to_the_apply() {
                 can_ask: !has("can't ask"),
                 is_new_question: has("new question"),
                 has_other_files: has("other files"),
+                has_newer_input: has("newer input"),
                 has_lasting_answer: has("lasting"),
                 always_reads_data,
             };

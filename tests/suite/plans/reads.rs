@@ -227,3 +227,19 @@ fn a_cycle_of_typed_fields_waits_for_the_value_that_breaks_it() {
     );
     assert_eq!(estate.record("b").unwrap()["attributes"]["size"], 100);
 }
+
+#[test]
+fn the_age_of_a_data_source_ends_when_another_apply_changes_its_dependency() {
+    let text = |note: &str| {
+        format!(
+            r#"$settings: refresh: "1h"; db: T & {{note: "{note}"}}
+            found: L & {{name: "db", $depends_on: [db]}}"#
+        )
+    };
+    let estate = applied(&text("one"));
+    edit(&estate, &text("two"));
+    estate.ends(0, "apply -auto-approve -only db");
+
+    has(&estate.ends(0, "plan"), "found: Reading");
+    assert!(!estate.ends(0, "plan").contains("found: Reading"));
+}
