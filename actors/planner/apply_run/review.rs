@@ -10,6 +10,7 @@ use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, ErrorKind, RunError};
 use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};
+use pravo_plan::Action;
 use pravo_plan::coverage::{Coverage, Outside};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -96,10 +97,7 @@ impl ApplyRun<'_> {
         left: &mut Coverage,
     ) -> Result<Vec<Diagnostic>, RunError> {
         let graph = &self.context.graph;
-        let changed = self.tasks.iter().map(|task| &task.address);
-        let reached = graph
-            .graph
-            .reachable(changed.filter_map(|node| graph.index(node)));
+        let reached = self.reached_nodes();
         let to_verify = self.results_to_verify(applied, &reached)?;
         let mut opinion = self
             .context
@@ -154,6 +152,28 @@ impl ApplyRun<'_> {
         let new = new.filter(|it| covered.around(it.as_str()).next().is_some());
         left.leave_out(new, Outside::LaterRound);
         Ok(warnings)
+    }
+
+    /// Returns, for each node, if it is a concern of this apply. Since a saved plan was made,
+    /// others may have refreshed a resource that it leaves as it is, so its reach ends there.
+    fn reached_nodes(&self) -> Vec<bool> {
+        let graph = &self.context.graph;
+        let own = self.tasks.iter().filter_map(|it| graph.index(&it.address));
+        if !self.is_saved {
+            return graph.graph.reachable(own);
+        }
+
+        let changes = self
+            .plan
+            .changes
+            .iter()
+            .filter(|it| it.action != Action::NoOp);
+        let changed = changes.filter_map(|it| graph.index(&it.address));
+        let readers = changed.flat_map(|it| graph.graph.downstream(it)).copied();
+
+        let mut reached = vec![false; graph.nodes.len()];
+        own.chain(readers).for_each(|index| reached[index] = true);
+        reached
     }
 
     /// Returns what this apply claims about the state, for the second opinion to check.
