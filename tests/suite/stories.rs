@@ -1,7 +1,7 @@
 //! Draws stories that cross features, plays them with the real program, and judges each command.
 //!
 //! `PRAVO_SEEDS=FIRST-LAST` chooses the stories. `script.rs` says what a story is, and `judge.rs`
-//! says what has to hold.
+//! says what has to hold. `twins.rs` tells each story in both languages.
 
 mod address;
 mod cue;
@@ -14,6 +14,7 @@ mod play;
 mod refusals;
 mod root;
 mod script;
+mod twins;
 mod workplace;
 
 use crate::support::judge::EXCLUSIONS;
@@ -25,9 +26,10 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
+use twins::play_both;
 
 /// The number of stories without `PRAVO_SEEDS`.
-const SEEDS: u64 = 100;
+const SEEDS: u64 = 70;
 
 /// A story mostly waits for the programs that it starts.
 const THREADS: usize = 4;
@@ -60,7 +62,7 @@ fn shrink(seed: u64, mut outcome: Outcome) -> (Story, Outcome) {
 
     let mut has_next = tree.simplify();
     while has_next && started.elapsed() < TIME_TO_SHRINK {
-        let tried = play(&tree.current());
+        let tried = play_both(&tree.current());
         has_next = if broken(&tried) == broken(&outcome) {
             (story, outcome) = (tree.current(), tried);
             tree.simplify()
@@ -72,7 +74,7 @@ fn shrink(seed: u64, mut outcome: Outcome) -> (Story, Outcome) {
 }
 
 fn play_seed(seed: u64) -> Outcome {
-    let outcome = std::panic::catch_unwind(|| play(&drawn(seed).current()));
+    let outcome = std::panic::catch_unwind(|| play_both(&drawn(seed).current()));
     outcome.unwrap_or_else(|_| panic!("the story of seed {seed} can't be played"))
 }
 
@@ -100,13 +102,20 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
     let mut lines = Vec::from_iter(never_met.iter().map(|it| format!("never met: {it}")));
 
     let mut open_bugs = BTreeMap::<_, Vec<_>>::new();
+    let mut differences = BTreeMap::<_, usize>::new();
     for (seed, outcome) in outcomes {
+        if let Some(demand) = outcome.allowed_difference {
+            *differences.entry(demand).or_default() += 1;
+        }
         for name in &outcome.open_bugs {
             open_bugs.entry(name).or_default().push(seed);
         }
         if let Some(violation) = &outcome.failure {
             lines.push(format!("seed {seed} fails: {violation:?}"));
         }
+    }
+    for (demand, count) in differences {
+        lines.push(format!("the languages differ in {count} stories: {demand}"));
     }
     for (name, seeds) in open_bugs {
         lines.push(format!("open bug {name}: seeds {seeds:?}"));

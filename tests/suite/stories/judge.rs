@@ -64,8 +64,14 @@ fn unrecorded_object(seen: &Evidence) -> Option<String> {
         .find_map(|id| {
             let records = recorded.iter().filter(|it| **it == id).count();
             let objects = usize::from(seen.after.objects.contains_key(id));
+            let holders = seen
+                .after
+                .records
+                .iter()
+                .filter(|it| it.ids().any(|it| it == id));
+            let holders = Vec::from_iter(holders.map(|it| &it.addr));
             (records != objects)
-                .then(|| format!("{id} has {records} records and {objects} objects"))
+                .then(|| format!("{id} has {records} records and {objects} objects: {holders:?}"))
         })
 }
 
@@ -134,8 +140,15 @@ fn change_outside_selection(seen: &Evidence) -> Option<String> {
     };
     let is_in_other_instance = |slot: &Slot| slot.module_key().is_some_and(|it| it != module_key);
 
-    // The users of a deleted object join the selection, with all that they need.
-    let first_deleted = seen.tried(Verb::Delete).map(|it| it.slot().number).min();
+    // The users of a deleted object join the selection, with all that they need. A kill may come
+    // before the delete.
+    let planned = seen
+        .shown()
+        .into_iter()
+        .filter(|it| it.action.contains("destroyed"));
+    let planned = planned.filter_map(|it| slot_of(it.address));
+    let deleted = seen.tried(Verb::Delete).map(Object::slot).chain(planned);
+    let first_deleted = deleted.map(|it| it.number).min();
     let numbers = seen.root.resources.keys().copied();
     let users = numbers.filter(|number| first_deleted.is_some_and(|it| it < *number));
     let of_users = seen.root.with_needs(users.collect());
@@ -162,14 +175,17 @@ fn change_outside_selection(seen: &Evidence) -> Option<String> {
     })
 }
 
-/// A command that destroys, or that names something, may ask for just that.
-fn undone_branch(seen: &Evidence) -> Option<String> {
-    let is_unasked = seen.command.is_on_branch()
+/// A command that destroys, or that names something, may ask to undo a branch.
+fn leaves_branches_alone(seen: &Evidence) -> bool {
+    seen.command.is_on_branch()
         || matches!(
             seen.command,
             Command::Whole | Command::Quick | Command::SkipUnmerged
-        );
-    let mut calls = seen.calls.iter().filter(|_| is_unasked);
+        )
+}
+
+fn undone_branch(seen: &Evidence) -> Option<String> {
+    let mut calls = seen.calls.iter().filter(|_| leaves_branches_alone(seen));
     let call = calls.find(|it| seen.history.unmerged.contains(&it.object.id))?;
     Some(format!("work of an open branch: {call}"))
 }
@@ -335,8 +351,9 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         let was_named = seen.before.outputs.get(&output)?.contains(&object.id);
         let is_named = seen.after.outputs.get(&output)?.contains(&object.id);
 
-        let has_to_stay =
-            declaration_of(seen, object).is_some() || seen.history.unmerged.contains(&object.id);
+        let is_of_branch =
+            seen.history.unmerged.contains(&object.id) && leaves_branches_alone(seen);
+        let has_to_stay = declaration_of(seen, object).is_some() || is_of_branch;
         (has_to_stay && was_named && !is_named)
             .then(|| format!("{output} has lost {}", object.name))
     })

@@ -6,6 +6,7 @@ use super::evidence::{Evidence, History, Role};
 use super::judge::judge;
 use super::root::Root;
 use super::script::{Command, Lifecycle, Route, Selection, Step, Story, Trouble};
+use super::twins::{self, StepResult};
 use super::workplace::{Fault, Workplace};
 use super::{address, features};
 use crate::support::judge::{
@@ -23,6 +24,10 @@ pub(super) struct Outcome {
     pub(super) features: Vec<BTreeSet<String>>,
     /// The number of steps that have failed without a call that changes an object.
     pub(super) refused: usize,
+    /// What each step that came to its end has done.
+    pub(super) results: Vec<StepResult>,
+    /// The demand of the specification that has made the two languages differ, if any.
+    pub(super) allowed_difference: Option<&'static str>,
     pub(super) transcript: String,
 }
 
@@ -102,6 +107,7 @@ impl Player {
             .features
             .push(features::of_step(&self.root, step));
 
+        let before = self.snapshot();
         self.touched.clear();
         self.has_applied = false;
         self.history.is_overtaken = false;
@@ -117,6 +123,7 @@ impl Player {
         if !matches!(code, Some(0 | 2)) && self.touched.is_empty() {
             self.outcome.refused += 1;
         }
+        self.note_result(&before, code);
 
         if step.command.is_on_branch() {
             self.leave_branch(step, &branch, main, code);
@@ -137,6 +144,24 @@ impl Player {
             self.history.relabelled.clear();
         }
         Ok(())
+    }
+
+    fn note_result(&mut self, before: &Snapshot, code: Code) {
+        let after = self.snapshot().objects;
+        let lost = before
+            .objects
+            .values()
+            .filter(|it| !after.contains_key(&it.id));
+        let mut objects = Vec::from_iter(after.values().map(twins::describe));
+        objects.sort();
+
+        let has_succeeded = matches!(code, Some(0 | 2));
+        self.outcome.results.push(StepResult {
+            has_succeeded,
+            objects,
+            losers: lost.map(|it| it.slot().number).collect(),
+            is_by_chance: !has_succeeded && !self.touched.is_empty(),
+        });
     }
 
     /// A branch is merged only if its apply has succeeded.

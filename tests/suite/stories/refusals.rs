@@ -56,6 +56,9 @@ const REASONS: &[Reason] = &[
     }),
     ("Error: -replace ", |it| it.root.has_rounds()),
     ("prevent_destroy", |it| it.history.has_had_protection),
+    ("not known what the $lifecycle", |it| {
+        it.says("but prevent_destroy is set")
+    }),
     ("is stale", |it| {
         it.history.is_overtaken || it.role == Role::Retry
     }),

@@ -51,6 +51,8 @@ pub(crate) enum Invariant {
     Hidden,
     /// A command is refused only for a reason that the story contains, and never crashes.
     NotRefused,
+    /// A story does the same in both languages, unless the specification demands otherwise.
+    SameInBoth,
 }
 
 #[derive(Debug)]

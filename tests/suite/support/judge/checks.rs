@@ -192,7 +192,8 @@ fn wrong_listing(run: &Run) -> Option<String> {
 fn work_put_off(run: &Run) -> Option<String> {
     let mut lines = run.printed.lines();
     let warning = lines.find(|it| it.contains("which resources exist is known only after "))?;
-    let is_single_and_last = !run.says("Round 2") && !run.says("; apply with ");
+    let goes_on = ["Round 2", "; apply with ", "more than its preview"];
+    let is_single_and_last = !goes_on.iter().any(|it| run.says(it));
     (run.line.is_apply() && run.has_succeeded() && is_single_and_last)
         .then(|| format!("exit code 0, but: {warning}"))
 }
@@ -208,8 +209,12 @@ fn unreported_work(run: &Run) -> Option<String> {
     if !run.line.has("detailed-exitcode") || !run.has_succeeded() || run.is_recheck {
         return None;
     }
-    let mut shown = run.shown().into_iter();
-    let change = shown.find(|it| !it.action.contains("read") && !it.action.contains("opened"))?;
+
+    // What a command has imported from Terraform's file is shown, but is in the state already.
+    let is_work = |action: &str| {
+        !action.contains("read") && !action.contains("opened") && !action.ends_with("was imported")
+    };
+    let change = run.shown().into_iter().find(|it| is_work(it.action))?;
     Some(format!(
         "the exit code is 0, but the plan shows work: {}{}",
         change.address, change.action

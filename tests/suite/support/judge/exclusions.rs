@@ -64,6 +64,18 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         },
     },
     Exclusion {
+        name: "branch-is-refused-for-its-own-provider",
+        invariant: Invariant::NotRefused,
+        what: "this branch needs",
+        fits: |run| {
+            let previous = run.previous.as_ref();
+            previous.is_some_and(|it| {
+                it.printed
+                    .contains("not checked, because the configuration")
+            })
+        },
+    },
+    Exclusion {
         name: "destroy-after-an-upgrade-lacks-a-provider",
         invariant: Invariant::NotRefused,
         what: "after an upgrade",

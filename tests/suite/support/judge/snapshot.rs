@@ -65,7 +65,7 @@ impl Record {
     }
 
     /// Returns the `id`s of the current object and of the deposed ones.
-    pub(super) fn ids(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn ids(&self) -> impl Iterator<Item = &String> {
         let current = (!self.is_gone).then_some(&self.attributes);
         current.into_iter().chain(&self.deposed).map(|it| &it.id)
     }

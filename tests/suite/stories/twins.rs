@@ -1,0 +1,178 @@
+//! Tells a story in both languages, and compares what each step has done.
+//!
+//! They have to agree, except where the specification demands something else of CUE.
+
+use super::play::{Outcome, play};
+use super::script::{Block, Command, Edit, Language, Step, Story, Via};
+use crate::support::judge::{Invariant, Object, Violation};
+use regex::Regex;
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+/// What a step has done, in terms that both languages share.
+pub(super) struct StepResult {
+    pub(super) has_succeeded: bool,
+    /// The objects that exist afterwards, sorted.
+    pub(super) objects: Vec<String>,
+    /// The blocks that have lost an object.
+    pub(super) losers: BTreeSet<usize>,
+    /// True if chance decides what comes next, as after a failure among parallel calls.
+    pub(super) is_by_chance: bool,
+}
+
+/// The first step whose results differ. All later steps build on it.
+struct Difference<'a> {
+    story: &'a Story,
+    /// The steps up to that one. The first apply is none of them.
+    steps: &'a [Step],
+    folder: &'a StepResult,
+    cue: &'a StepResult,
+}
+
+/// The sentence of the specification that demands a difference, and the test for that difference.
+type Allowed = (&'static str, fn(&Difference) -> bool);
+
+const ALLOWED: &[Allowed] = &[
+    // A plan of a folder refreshes everything, and so repairs more drift.
+    (
+        "A resource that is neither reached nor an input is not upgraded, not read",
+        |it| {
+            let reads_all = it
+                .command()
+                .is_some_and(|it| matches!(it, Command::Whole | Command::Drift));
+            let is_by_hand =
+                |it: &Edit| matches!(it, Edit::UpdateByHand(_) | Edit::DeleteByHand(_));
+            !reads_all && it.edits().any(is_by_hand)
+        },
+    ),
+    // In a folder, a loop over the instances of a module depends on all that is in them.
+    (
+        "A reference names a resource when some prefix of its path is the address of one",
+        |it| it.story.has_module && it.command().is_some_and(|it| it.selection().is_some()),
+    ),
+    // In a folder, it waits only for the resources that it names. A protected reader then passes.
+    (
+        "pravo reads a data source during the plan when none of the resources it depends on has a \
+         pending change",
+        |it| it.folder.has_succeeded && !it.cue.has_succeeded && it.has_edge(Via::DataSource),
+    ),
+];
+
+impl Difference<'_> {
+    fn command(&self) -> Option<Command> {
+        self.steps.last().map(|it| it.command)
+    }
+
+    fn edits(&self) -> impl Iterator<Item = &Edit> {
+        self.steps.iter().flat_map(|it| &it.edits)
+    }
+
+    fn has_edge(&self, via: Via) -> bool {
+        let has = |block: &Block| block.edges.iter().any(|it| it.via == via);
+        let is_added = |edit: &Edit| match edit {
+            Edit::Add(block) => has(block),
+            Edit::AddEdge(_, edge) => edge.via == via,
+            _ => false,
+        };
+        self.story.blocks.iter().any(has) || self.edits().any(is_added)
+    }
+
+    fn describe(&self) -> String {
+        let side = |own: &StepResult, other: &StepResult| {
+            let only = own.objects.iter().filter(|it| !other.objects.contains(it));
+            format!(
+                "success is {}, the blocks {:?} lose objects, and only it has {:?}",
+                own.has_succeeded,
+                own.losers,
+                Vec::from_iter(only)
+            )
+        };
+        let (folder, cue) = (side(self.folder, self.cue), side(self.cue, self.folder));
+        format!(
+            "step {}: in the folder {folder}; in CUE {cue}",
+            self.steps.len()
+        )
+    }
+}
+
+/// Describes an object without the `id`s, which depend on the order of the calls.
+pub(super) fn describe(object: &Object) -> String {
+    static ID: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"id\d+x").unwrap());
+    let text = format!("{} {} {:?}", object.name, object.note, object.names);
+    ID.replace_all(&text, "ID").into_owned()
+}
+
+/// Plays a story in its own language and in the other one.
+pub(super) fn play_both(story: &Story) -> Outcome {
+    let mut own = play(story);
+    if own.failure.is_some() {
+        return own;
+    }
+
+    let is_folder = story.language == Language::Folder;
+    let language = if is_folder {
+        Language::Cue
+    } else {
+        Language::Folder
+    };
+    let steps = story.steps.iter().take_while(|it| is_for_both(it)).cloned();
+    let twin = play(&Story {
+        language,
+        steps: steps.collect(),
+        ..story.clone()
+    });
+    own.transcript += &format!("\n==== The same story as {language:?}\n{}", twin.transcript);
+    own.open_bugs.extend(&twin.open_bugs);
+
+    let (folder, cue) = if is_folder {
+        (&own, &twin)
+    } else {
+        (&twin, &own)
+    };
+    let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
+        let allowed = ALLOWED.iter().find(|(_, fits)| fits(&difference));
+        allowed
+            .map(|(demand, _)| *demand)
+            .ok_or_else(|| difference.describe())
+    });
+    match found {
+        _ if twin.failure.is_some() => own.failure = twin.failure,
+        Some(Ok(demand)) => own.allowed_difference = Some(demand),
+        Some(Err(what)) => {
+            let invariant = Invariant::SameInBoth;
+            own.failure = Some(Violation { invariant, what });
+        }
+        None => {}
+    }
+    own
+}
+
+/// A root in CUE has neither `taint` nor a file of Terraform's.
+fn is_for_both(step: &Step) -> bool {
+    let needs_folder = |it: &Edit| matches!(it, Edit::Taint(_) | Edit::StartFromTfstate);
+    !step.edits.iter().any(needs_folder)
+}
+
+fn first_difference<'a>(
+    story: &'a Story,
+    folder: &'a [StepResult],
+    cue: &'a [StepResult],
+) -> Option<Difference<'a>> {
+    let pairs = folder.iter().zip(cue);
+    let mut pairs = pairs
+        .take_while(|(folder, cue)| !folder.is_by_chance && !cue.is_by_chance)
+        .enumerate();
+
+    // CUE may destroy less: it drops a replacement where "the resource has nothing left to do".
+    let (count, (folder, cue)) = pairs.find(|(_, (folder, cue))| {
+        folder.has_succeeded != cue.has_succeeded
+            || folder.objects != cue.objects
+            || !cue.losers.is_subset(&folder.losers)
+    })?;
+    Some(Difference {
+        story,
+        steps: &story.steps[..count],
+        folder,
+        cue,
+    })
+}
