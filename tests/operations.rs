@@ -21,7 +21,7 @@ $local: local.#Provider
 text: *"one" | string @tag(text)
 note: $local.#Resource.local_file & {filename: "note.txt", content: text}
 key: $local.#Resource.local_sensitive_file & {filename: "key.txt", content: "hunter2-\(text)"}
-typo: pravo.#Policy & {rule: changes: [...{after?: contnet: "x"}]}
+typo: pravo.#Policy & {rule: {contnet: 0, summary: forget: <=contnet}}
 "#;
 
 /// Returns a root that is applied.

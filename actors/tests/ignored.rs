@@ -68,7 +68,7 @@ fn what_is_ignored_stays_as_it_is_when_something_else_changes() {
 }
 
 #[test]
-fn drift_of_an_ignored_part_sets_no_mark_but_reaches_whoever_reads_it() {
+fn drift_of_an_ignored_part_is_marked_and_changes_only_whoever_reads_it() {
     let world = World::new();
     let sketch = pair("one", "1", input());
     world.apply(&sketch).unwrap();
@@ -76,9 +76,9 @@ fn drift_of_an_ignored_part_sets_no_mark_but_reaches_whoever_reads_it() {
     let mut sketch = sketch;
     sketch.nodes[0].refresh = pravo_spec::Age::parse("1h");
     let plan = world.plan(&sketch).unwrap();
-    assert_eq!(actions(&plan), ["update b"]);
+    assert_eq!(actions(&plan), ["no-op a", "update b"]);
     let a = world.records()[&address("a")].value.clone();
-    assert!(!a.is_marked());
+    assert!(a.is_marked());
     assert_eq!(
         (a.revision, &a.attributes.value()["input"]),
         (2, &"theirs".into())

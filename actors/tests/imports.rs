@@ -90,8 +90,15 @@ fn what_can_not_be_imported_is_one_error_and_no_record() {
         r#"a: there is no cloud_thing with the ID "z" to import"#
     );
     assert!(world.records().is_empty() && world.locks().is_empty());
+}
+
+#[test]
+fn a_corrected_id_takes_the_place_of_the_one_that_was_only_planned() {
+    let world = world();
     world.plan(&sketch(text("x"), "1")).unwrap();
-    assert!(refused(&world, &sketch(text("y!"), "1")).contains("imported here already"));
+    world.plan(&sketch(text("y!"), "1")).unwrap();
+    let record = world.records()[&address("a")].value.clone();
+    assert_eq!(record.extras.imported.as_deref(), Some("y!"));
 }
 
 #[test]
@@ -99,7 +106,7 @@ fn an_object_that_was_only_looked_at_is_never_destroyed() {
     let world = world();
     world.plan(&sketch(text("x"), "1")).unwrap();
     let applied = world.apply(&Sketch::new([])).unwrap();
-    assert_eq!((applied.destroyed, applied.forgotten), (0, 1));
+    assert_eq!((applied.destroyed, applied.forgotten), (0, 0));
     assert_eq!(world.cloud.names(), ["a", "a"]);
     assert!(world.records().is_empty());
 }

@@ -1,8 +1,8 @@
 //! The rules in which languages differ, as data.
 //!
 //! The actors never ask which language a root has in order to decide something. A rule differs only
-//! where the specification of pravo demands one thing of CUE, and OpenTofu does another in a folder.
-//! Each such field quotes that demand, and decides only what it names.
+//! where the specification of pravo demands one thing of CUE, and OpenTofu does another in a
+//! folder. Each such field quotes that demand, and decides only what it names.
 
 use pravo_model::Syntax;
 use serde::{Deserialize, Serialize};

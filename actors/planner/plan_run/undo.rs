@@ -103,7 +103,9 @@ impl PlanRun<'_> {
             let is_undone = match index {
                 Some(index) if self.answered[index] || graph.undecided.holds(index) => false,
                 Some(index) => !graph.nodes[index].decl.imports,
-                None => named.contains(&record.addr) || !graph.undecided.keeps(record),
+                None if named.contains(&record.addr) => true,
+                // A plan that writes nothing itself shows that the record is forgotten.
+                None => !self.context.nodes.unwritten.carries() && !graph.undecided.keeps(record),
             };
             if !is_undone {
                 continue;

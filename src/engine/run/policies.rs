@@ -2,8 +2,8 @@
 //!
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
 //! those in the state, so a plan can't weaken the rules that check it. A policy that is only
-//! declared can refuse a plan too. A job that may have skipped a commit is also checked by the rules
-//! that a queue would have recorded. An apply needs [`ApplyOptions`], and gets them only from
+//! declared can refuse a plan too. A job that may have skipped a commit is also checked by the
+//! rules that a queue would have recorded. An apply needs [`ApplyOptions`], and gets them only from
 //! [`PolicyResults::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.

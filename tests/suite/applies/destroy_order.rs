@@ -18,7 +18,10 @@ fn a_user_behind_a_data_source_goes_first() {
                 });
         }
         edit(&estate, r#"found: L & {name: "default"}"#);
-        has(&estate.ends(0, "plan -only net"), "2 to destroy");
+        has(
+            &estate.ends(1, "plan -only net"),
+            "would have to destroy these too: host",
+        );
 
         // The second apply finds the data source with its new edges.
         estate.rules = json!([{"call": "apply", "name": "host", "error": "busy"}]);

@@ -126,7 +126,7 @@ fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
 #[test]
 fn a_new_state_in_a_git_work_tree_ignores_itself_once() {
     let estate = fresh("a: T");
-    shell(&estate, "git init -q .");
+    shell(&estate, "rm .gitignore; git init -q .");
     estate.ends(0, APPLY);
     estate.ends(0, "state pull copies/first");
     let staged = "git add -A; git ls-files pravo.state copies";

@@ -41,13 +41,13 @@ fn deleted_with(estate: &Estate, setting: &str) -> Vec<Value> {
 }
 
 #[test]
-fn a_replaced_object_is_destroyed_where_it_was_made() {
+fn a_replaced_object_is_destroyed_where_the_plan_has_found_it() {
     for (after, endpoint) in [
         ("new=eu", "eu"),
         // The names are swapped.
         ("two=eu one=us", "eu"),
-        ("two=us one=eu", "eu"),
-        // Only this instance is left, and the plan found the object through it.
+        // The plan has shown the object that this instance found.
+        ("two=us one=eu", "us"),
         ("new=eu2", "eu2"),
     ] {
         for order in ["", FIRST] {
@@ -60,11 +60,21 @@ fn a_replaced_object_is_destroyed_where_it_was_made() {
 }
 
 #[test]
-fn a_removed_resource_is_destroyed_through_the_instance_with_its_configuration() {
+fn a_removed_resource_gets_another_instance_only_once_its_own_is_gone() {
     let estate = applied(&estate_of("main=east next=west", "a", ""));
-    let instances = r#"$old: test.#Provider & {endpoint: "east"}
-        $main: test.#Provider & {endpoint: "west"}"#;
-    edit(&estate, instances);
+    let old = r#"$old: test.#Provider & {endpoint: "east"};"#;
+
+    // A forgotten tag looks just like this.
+    edit(
+        &estate,
+        &format!(r#"{old} $main: test.#Provider & {{endpoint: "west"}}"#),
+    );
+    has(
+        &estate.ends(1, "apply -auto-approve"),
+        "main has another configuration",
+    );
+
+    edit(&estate, old);
     estate.apply();
     assert_eq!(deleted_at(&estate), ["east"]);
 }
@@ -82,10 +92,7 @@ fn a_renamed_instance_serves_drift_and_destroy_only_with_the_recorded_configurat
 
 #[test]
 fn a_deposed_object_follows_a_rename_and_no_other_change() {
-    for (second, third, is_cleared) in [
-        ("one=eu", "new=eu", true),
-        ("two=us one=eu", "two=us", false),
-    ] {
+    for (second, third, is_cleared) in [("one=eu", "new=eu", true), ("one=eu", "two=us", false)] {
         let mut estate = applied(&estate_of("one=eu", "a", FIRST));
         edit(&estate, &estate_of(second, "b", FIRST));
         estate.rules = json!([{"call": "apply", "name": "a", "error": "busy"}]);
@@ -148,12 +155,15 @@ fn an_instance_with_other_credentials_never_stands_in() {
         has(&estate.ends(1, "apply -auto-approve"), "put $two back");
 
         edit(&estate, &accounts(&format!("two={prod} one={trial}")));
+        let refusal = estate.ends(1, "apply -auto-approve");
         if is_proven {
+            has(&refusal, "one has the old one");
+            edit(&estate, &accounts(&format!("one={prod} two={trial}")));
             estate.apply();
             let token = json!((trial != "null").then_some("tester"));
             assert_eq!(deleted_with(&estate, "token"), [token]);
         } else {
-            has(&estate.ends(1, "apply -auto-approve"), "it is not certain");
+            has(&refusal, "it is not certain");
         }
     }
 }
@@ -194,10 +204,10 @@ fn only_an_apply_records_that_a_secret_comes_from_elsewhere() {
 }
 
 #[test]
-fn a_deposed_object_is_destroyed_in_its_own_account_after_a_swap() {
+fn a_deposed_object_is_destroyed_in_its_own_account_after_a_rename() {
     let both = accounts("one=prod.value two=trial.value");
     let mut estate = applied(&(both.clone() + &thing_of("two", "a")));
-    edit(&estate, &(both + &thing_of("one", "b")));
+    edit(&estate, &(both + &thing_of("two", "b")));
     estate.rules = json!([{"call": "apply", "name": "a", "error": "busy"}]);
     estate.ends(1, "apply -auto-approve");
 
@@ -205,7 +215,7 @@ fn a_deposed_object_is_destroyed_in_its_own_account_after_a_swap() {
     estate.forget();
     edit(
         &estate,
-        &(accounts("two=prod.value one=trial.value") + &thing_of("two", "b")),
+        &(accounts("one=prod.value new=trial.value") + &thing_of("new", "b")),
     );
     estate.apply();
     assert_eq!(deleted_with(&estate, "token"), ["tester"]);

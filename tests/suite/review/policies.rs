@@ -53,8 +53,8 @@ const RULES: [(&str, i32, &str); 21] = [
     ),
     (
         "changes: [...{after: tags: owner: string}]",
-        0,
-        "nothing at changes.0.after.tags.owner",
+        5,
+        "changes.0.after.tags.owner (a): the plan has no such field",
     ),
     (
         "changes: [...{after: id: string}]",
@@ -131,7 +131,9 @@ fn a_rule_judges_alone_and_names_path_and_value() {
 #[test]
 fn a_refusal_leaves_nothing_behind_and_the_rule_can_be_changed_alone() {
     let strict = policy("summary: {add: 0, destroy: 0}");
-    let estate = applied(&format!("{strict}a: T"));
+    let estate = applied("a: T");
+    edit(&estate, &format!("{strict}a: T"));
+    estate.apply();
     edit(&estate, "a: T; b: T");
     for line in [
         APPLY,
@@ -141,13 +143,15 @@ fn a_refusal_leaves_nothing_behind_and_the_rule_can_be_changed_alone() {
         has(&estate.ends(5, line), "Policies: 0 satisfied, 1 refused.");
     }
     assert_unlocked(&estate);
-    assert_eq!(estate.json("state log").as_array().unwrap().len(), 1);
+    assert_eq!(estate.json("state log").as_array().unwrap().len(), 2);
     assert!(!estate.world.dir.join("p").exists() && estate.json("plan list")["plans"] == json!([]));
     edit(&estate, "a: T");
     estate.ends(2, "plan -detailed-exitcode");
     assert_eq!(estate.json("plan")["policies"]["removed"], json!(["p"]));
     estate.apply();
     edit(&estate, &format!("{strict}a: T; b: T"));
+    has(&estate.ends(5, APPLY), "policy p refuses");
+    edit(&estate, &format!("{strict}a: T"));
     estate.apply();
     has(&estate.ends(5, "plan -destroy"), "p@3");
     estate.world.write("pravo.state/policies/p.json", "{");
@@ -201,24 +205,26 @@ fn a_value_that_was_unknown_is_judged_before_its_node_is_changed() {
 fn policies_of_a_file_or_a_directory_judge_too() {
     let (estate, rule) = (fresh("a: T"), policy("summary: add: 0").replace(';', "\n"));
     let text = format!("import \"pravo.dev/pravo\"\n{rule}");
-    estate.world.write("_bare.cue", &text);
     estate.world.write(
         "rules/one.cue",
         format!("\u{feff}package rules\n{text}").replace('\n', "\r\n"),
     );
     estate.world.write("none/none.cue", "package none\n");
-    for name in ["a.CUE", "b", ".c_test.cue"] {
+    for name in ["more/a.CUE", "b", ".c_test.cue"] {
         estate.world.write(name, &text);
     }
     estate.ends(0, "plan -out p");
-    for path in [
-        "a.CUE",
-        "b",
-        ".c_test.cue",
-        "_bare.cue",
-        "rules",
-        "rules/one.cue",
-    ] {
+
+    // In the root, such a file has to be given.
+    estate.world.write("_bare.cue", &text);
+    has(
+        &estate.ends(5, "plan --policy _bare.cue"),
+        "policy p of _bare.cue refuses",
+    );
+    has(&estate.ends(6, "plan"), "_bare.cue would have no effect");
+    std::fs::remove_file(estate.world.dir.join("_bare.cue")).unwrap();
+
+    for path in ["more/a.CUE", "b", ".c_test.cue", "rules", "rules/one.cue"] {
         for line in ["plan", APPLY, "apply p"] {
             has(
                 &estate.ends(5, &format!("{line} --policy {path}")),
