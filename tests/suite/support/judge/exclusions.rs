@@ -76,6 +76,12 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         },
     },
     Exclusion {
+        name: "destroy-is-refused-beside-a-moving-protection",
+        invariant: Invariant::NotRefused,
+        what: "not known what the $lifecycle",
+        fits: |run| run.is_partial() && run.options().is_destroy(),
+    },
+    Exclusion {
         name: "destroy-after-an-upgrade-lacks-a-provider",
         invariant: Invariant::NotRefused,
         what: "after an upgrade",
