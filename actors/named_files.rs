@@ -5,6 +5,7 @@
 //! A record keeps the digest, and a plan refreshes it when the digest differs. So a string that is
 //! wrongly taken for a path costs a refresh, and never changes a plan.
 
+use digest_io::IoWrapper;
 use pravo_model::hash::hex;
 use pravo_model::{Data, Name, Type};
 use sha2::{Digest, Sha256};
@@ -270,11 +271,13 @@ fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
     }
 
     files.sort();
-    let mut hasher = Sha256::new();
+    let mut hasher = IoWrapper(Sha256::new());
     for (path, length, is_executable) in files {
         let name = path.strip_prefix(top).unwrap_or(&path).display();
-        hasher.update(format!("{name}\0{length} {is_executable}\0"));
+        hasher
+            .0
+            .update(format!("{name}\0{length} {is_executable}\0"));
         io::copy(&mut io::Read::take(File::open(&path)?, length), &mut hasher)?;
     }
-    Ok(hex(&hasher.finalize()))
+    Ok(hex(&hasher.0.finalize()))
 }

@@ -27,7 +27,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 75
     env:
-      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.100.1' }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
@@ -35,6 +35,12 @@ jobs:
         with:
           key: ${{ matrix.part }}
       - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: .ci/run ${{ matrix.part }}
 
   stories:
@@ -67,7 +73,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     env:
-      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.100.1' }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
@@ -82,7 +88,7 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 90
     env:
-      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.95.0' }}
+      RUSTUP_TOOLCHAIN: ${{ github.event_name == 'schedule' && 'stable' || '1.100.1' }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal

@@ -130,8 +130,7 @@ impl Life {
     /// Counts a request. Returns true if it is the one to fail.
     fn fails(&self, key: &str) -> bool {
         let (count, order) = (&self.until_failure, Ordering::SeqCst);
-        !key.starts_with("locks/")
-            && count.fetch_update(order, order, |n| n.checked_sub(1)) == Ok(1)
+        !key.starts_with("locks/") && count.try_update(order, order, |n| n.checked_sub(1)) == Ok(1)
     }
 
     /// Takes one step. Returns true if the process is still alive.

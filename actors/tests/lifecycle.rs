@@ -31,8 +31,8 @@ fn a_new_estate_is_planned_in_its_order_and_then_there_is_nothing_to_do() {
     assert_eq!(world.cloud.names(), ["a", "b", "c"]);
     let records = world.records();
     assert_eq!(
-        records[&address("c")].dependencies,
-        [address("a"), address("b")].into()
+        *records[&address("c")].dependencies,
+        [address("a"), address("b")]
     );
     assert!(
         records

@@ -3,6 +3,7 @@
 use crate::http::{Request, Response};
 use crate::{BUCKET, Object, Quirk, Store};
 use md5::{Digest, Md5};
+use pravo_model::hash::hex;
 
 impl Store {
     /// Writes an object without metadata, as another program would.
@@ -12,10 +13,7 @@ impl Store {
         } else {
             String::new()
         };
-        let tag = format!(
-            "{:x}",
-            Md5::new_with_prefix(salt).chain_update(&bytes).finalize()
-        );
+        let tag = hex(&Md5::new_with_prefix(salt).chain_update(&bytes).finalize());
         self.generations += 1;
         self.objects.insert(
             key.to_owned(),

@@ -6,6 +6,7 @@ use crate::Fault;
 use crate::http::{Request, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
+use pravo_model::hash::hex;
 use serde_json::{Value, json};
 use std::io::{self, BufReader, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -263,7 +264,7 @@ impl KeptState {
         let follows = present.is_null()
             || present["lineage"] == attributes["lineage"]
                 && present["serial"].as_u64() < attributes["serial"].as_u64();
-        if !follows || attributes["md5"] != format!("{:x}", Md5::digest(&file)) {
+        if !follows || attributes["md5"] != hex(&Md5::digest(&file)) {
             return refusal(409, "the lineage, the serial or the digest is wrong");
         }
 

@@ -108,18 +108,18 @@ fn parse(der: &[u8]) -> Result<Certificate, Fault> {
 
 fn describe(der: &[u8]) -> Result<Object, Fault> {
     let certificate = parse(der)?;
-    let about = &certificate.tbs_certificate;
-    let constraints = about.get::<BasicConstraints>().ok().flatten();
+    let about = certificate.tbs_certificate();
+    let constraints = about.get_extension::<BasicConstraints>().ok().flatten();
     // Without the extension nothing is said, which the released plugin tells as 0.
     let most = constraints.as_ref().map_or(0, |(_, constraints)| {
         constraints.path_len_constraint.map_or(-1, i64::from)
     });
-    let serial = BigInt::from_signed_bytes_be(about.serial_number.as_bytes());
+    let serial = BigInt::from_signed_bytes_be(about.serial_number().as_bytes());
     Ok(Object::default()
         .with("signature_algorithm", signature_name(&certificate))
         .with(
             "public_key_algorithm",
-            key_name(about.subject_public_key_info.algorithm.oid),
+            key_name(about.subject_public_key_info().algorithm.oid),
         )
         .with("serial_number", serial.to_string())
         .with(
@@ -127,17 +127,17 @@ fn describe(der: &[u8]) -> Result<Object, Fault> {
             constraints.is_some_and(|(_, constraints)| constraints.ca),
         )
         .with("max_path_length", most)
-        .with("version", about.version as i64 + 1)
-        .with("issuer", name::Parts::of(&about.issuer).shown())
-        .with("subject", name::Parts::of(&about.subject).shown())
-        .with("not_before", times::describe(about.validity.not_before))
-        .with("not_after", times::describe(about.validity.not_after))
+        .with("version", about.version() as i64 + 1)
+        .with("issuer", name::Parts::of(about.issuer()).shown())
+        .with("subject", name::Parts::of(about.subject()).shown())
+        .with("not_before", times::describe(about.validity().not_before))
+        .with("not_after", times::describe(about.validity().not_after))
         .with("sha1_fingerprint", hex(&Sha1::digest(der)))
         .with("cert_pem", armour::write(LABEL, der.to_vec())))
 }
 
 fn signature_name(certificate: &Certificate) -> &'static str {
-    match certificate.signature_algorithm.oid.to_string().as_str() {
+    match certificate.signature_algorithm().oid.to_string().as_str() {
         "1.2.840.113549.1.1.4" => "MD5-RSA",
         "1.2.840.113549.1.1.5" | "1.3.14.3.2.29" => "SHA1-RSA",
         "1.2.840.113549.1.1.11" => "SHA256-RSA",
@@ -157,7 +157,7 @@ fn signature_name(certificate: &Certificate) -> &'static str {
 
 /// Returns the name of an RSASSA-PSS signature, whose parameters begin with the digest.
 fn pss_name(certificate: &Certificate) -> &'static str {
-    let parameters = certificate.signature_algorithm.parameters.as_ref();
+    let parameters = certificate.signature_algorithm().parameters.as_ref();
     let parameters = parameters
         .map(|parameters| parameters.value())
         .unwrap_or_default();

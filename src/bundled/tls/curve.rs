@@ -3,6 +3,7 @@
 use super::key::not_made;
 use crate::kit::Fault;
 use crate::secure;
+use getrandom::SysRng;
 use sec1::{EcParameters, EcPrivateKey};
 use sha2::{Digest, Sha256, Sha384, Sha512};
 use x509_cert::der::asn1::{Any, ObjectIdentifier};
@@ -121,9 +122,9 @@ impl EcKey {
         let missing = curve.bytes().checked_sub(digits.len())?;
         let number = [vec![0; missing], digits.to_vec()].concat();
         let point = on_curve!(curve, types => {
-            use types::elliptic_curve::sec1::ToEncodedPoint;
+            use types::elliptic_curve::sec1::ToSec1Point;
             let key = types::SecretKey::from_slice(&number).ok()?;
-            key.public_key().to_encoded_point(false).as_bytes().to_vec()
+            key.public_key().to_sec1_point(false).as_bytes().to_vec()
         });
         Some(Self {
             curve,
@@ -197,9 +198,8 @@ impl EcKey {
         };
         Ok(on_curve!(self.curve, types => {
             use types::ecdsa::signature::hazmat::RandomizedPrehashSigner;
-            use types::elliptic_curve::rand_core::OsRng;
             let key = types::ecdsa::SigningKey::from_slice(&self.number).map_err(not_made)?;
-            let signature = key.sign_prehash_with_rng(&mut OsRng, &digest);
+            let signature = key.sign_prehash_with_rng(&mut SysRng, &digest);
             let signature: types::ecdsa::Signature = signature.map_err(not_made)?;
             signature.to_der().as_bytes().to_vec()
         }))

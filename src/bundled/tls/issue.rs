@@ -8,31 +8,31 @@ use jiff::Timestamp;
 use num_bigint::BigUint;
 use pravo_model::Data;
 use sha1::{Digest, Sha1};
-use x509_cert::TbsCertificate;
-use x509_cert::certificate::{Certificate, Version};
-use x509_cert::der::Encode;
-use x509_cert::der::asn1::{ObjectIdentifier, OctetString};
+use x509_cert::certificate::Version;
+use x509_cert::der::asn1::{BitString, ObjectIdentifier, OctetString};
 use x509_cert::der::oid::AssociatedOid;
+use x509_cert::der::{Encode, Sequence};
 use x509_cert::ext::Extension;
 use x509_cert::ext::pkix::{
     AuthorityKeyIdentifier, BasicConstraints, SubjectAltName, SubjectKeyIdentifier,
 };
-use x509_cert::name::RdnSequence;
+use x509_cert::name::Name;
 use x509_cert::serial_number::SerialNumber;
-use x509_cert::spki::SubjectPublicKeyInfoOwned;
+use x509_cert::spki::{AlgorithmIdentifierOwned, SubjectPublicKeyInfoOwned};
+use x509_cert::time::Validity;
 
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
 
 /// The subject of a certificate.
 pub(super) struct Holder {
-    pub(super) name: RdnSequence,
+    pub(super) name: Name,
     pub(super) alternatives: SubjectAltName,
     pub(super) key: SubjectPublicKeyInfoOwned,
 }
 
 /// The issuer of a certificate.
 pub(super) struct Issuer<'a> {
-    pub(super) name: RdnSequence,
+    pub(super) name: Name,
     pub(super) key: &'a Key,
     /// The identifier of its key.
     pub(super) key_id: KeyId,
@@ -48,6 +48,30 @@ pub(super) enum KeyId {
     Own,
 }
 
+/// What an issuer signs, in the order of section 4.1 of RFC 5280. The library makes its own type
+/// only through a builder that needs a signer for each kind of key.
+#[derive(Sequence)]
+struct TbsCertificate {
+    #[asn1(context_specific = "0", tag_mode = "EXPLICIT")]
+    version: Version,
+    serial_number: SerialNumber,
+    signature: AlgorithmIdentifierOwned,
+    issuer: Name,
+    validity: Validity,
+    subject: Name,
+    subject_public_key_info: SubjectPublicKeyInfoOwned,
+    #[asn1(context_specific = "3", tag_mode = "EXPLICIT")]
+    extensions: Vec<Extension>,
+}
+
+/// A signed certificate.
+#[derive(Sequence)]
+struct Certificate {
+    tbs_certificate: TbsCertificate,
+    signature_algorithm: AlgorithmIdentifierOwned,
+    signature: BitString,
+}
+
 /// Makes a certificate as planned and sets the attributes that describe it.
 ///
 /// # Errors
@@ -61,13 +85,11 @@ pub(super) fn issue(mut planned: Object, to: Holder, by: Issuer<'_>) -> Result<O
         version: Version::V3,
         serial_number: SerialNumber::new(&serial).map_err(not_made)?,
         signature: by.key.signature_algorithm(),
-        extensions: Some(extensions(&planned, &to, by.key_id)?),
+        extensions: extensions(&planned, &to, by.key_id)?,
         issuer: by.name,
         validity: times::validity(start, end)?,
         subject: to.name,
         subject_public_key_info: to.key,
-        issuer_unique_id: None,
-        subject_unique_id: None,
     };
     let signed = tbs_certificate.to_der().map_err(not_made)?;
     let certificate = Certificate {
@@ -96,7 +118,7 @@ fn extensions(planned: &Object, to: &Holder, by: KeyId) -> Result<Vec<Extension>
     if let Some(uses) = extended {
         all.push(extension(&uses, false)?);
     }
-    if authority && to.name.0.is_empty() {
+    if authority && to.name.is_empty() {
         return Err(Fault::error(
             "The certificate of an authority needs a subject",
             "Set at least one attribute of `subject`, or remove `is_ca_certificate`.",
@@ -130,7 +152,7 @@ fn extensions(planned: &Object, to: &Holder, by: KeyId) -> Result<Vec<Extension>
         all.push(extension(&id, false)?);
     }
     if !to.alternatives.0.is_empty() {
-        all.push(extension(&to.alternatives, to.name.0.is_empty())?);
+        all.push(extension(&to.alternatives, to.name.is_empty())?);
     }
     Ok(all)
 }

@@ -7,15 +7,16 @@ use crate::secure;
 use aws_lc_rs::encoding::{AsDer, Pkcs8V1Der};
 use aws_lc_rs::rsa::{KeyPair, KeySize};
 use ed25519_dalek::{Signer, SigningKey};
-use p256::elliptic_curve::rand_core::OsRng;
-use rsa::RsaPrivateKey;
+use getrandom::SysRng;
+use getrandom::rand_core::UnwrapErr;
+use rsa::PrivateKey;
 use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey, EncodeRsaPublicKey};
 use rsa::pkcs1v15;
-use rsa::pkcs8::{DecodePrivateKey, PrivateKeyInfo};
+use rsa::pkcs8::{DecodePrivateKey, PrivateKeyInfoRef};
 use rsa::signature::{RandomizedSigner, SignatureEncoding};
 use sha2::Sha256;
 use std::fmt::Display;
-use x509_cert::der::asn1::{Any, BitString, ObjectIdentifier, OctetString};
+use x509_cert::der::asn1::{Any, BitString, ObjectIdentifier, OctetString, OctetStringRef};
 use x509_cert::der::referenced::OwnedToRef;
 use x509_cert::der::{Decode, Encode};
 use x509_cert::spki::{AlgorithmIdentifierOwned, SubjectPublicKeyInfoOwned};
@@ -29,7 +30,7 @@ const RSA_BITS: std::ops::RangeInclusive<i64> = 1024..=16_384;
 
 /// A private key.
 pub(super) enum Key {
-    Rsa(Box<RsaPrivateKey>),
+    Rsa(Box<PrivateKey>),
     Ec(EcKey),
     Ed25519(Box<SigningKey>),
 }
@@ -65,9 +66,9 @@ impl Key {
             Some(size) => {
                 let pair = KeyPair::generate(size).map_err(not_made)?;
                 let der: Pkcs8V1Der<'_> = pair.as_der().map_err(not_made)?;
-                RsaPrivateKey::from_pkcs8_der(der.as_ref()).map_err(not_made)?
+                PrivateKey::from_pkcs8_der(der.as_ref()).map_err(not_made)?
             }
-            None => RsaPrivateKey::new(&mut OsRng, count).map_err(not_made)?,
+            None => PrivateKey::new(&mut UnwrapErr(SysRng), count).map_err(not_made)?,
         };
         Ok(Self::Rsa(Box::new(key)))
     }
@@ -168,7 +169,10 @@ impl Key {
     /// Fails if it can't be encoded.
     pub(super) fn to_pkcs8(&self) -> Result<String, Fault> {
         let (algorithm, inner) = (self.identifier(), self.inner()?);
-        let info = PrivateKeyInfo::new(algorithm.owned_to_ref(), &inner);
+        let info = PrivateKeyInfoRef::new(
+            algorithm.owned_to_ref(),
+            OctetStringRef::new(&inner).map_err(not_made)?,
+        );
         Ok(armour::write(
             "PRIVATE KEY",
             info.to_der().map_err(not_made)?,
@@ -193,7 +197,7 @@ impl Key {
         let signature = match self {
             Self::Rsa(key) => {
                 let signer = pkcs1v15::SigningKey::<Sha256>::new((**key).clone());
-                let signature = signer.try_sign_with_rng(&mut OsRng, message);
+                let signature = signer.try_sign_with_rng(&mut SysRng, message);
                 signature.map_err(not_made)?.to_vec()
             }
             Self::Ec(key) => key.sign(message)?,
@@ -232,21 +236,21 @@ impl Key {
 }
 
 fn rsa(bytes: &[u8]) -> Option<Key> {
-    let key = RsaPrivateKey::from_pkcs1_der(bytes).ok()?;
+    let key = PrivateKey::from_pkcs1_der(bytes).ok()?;
     Some(Key::Rsa(Box::new(key)))
 }
 
 fn from_pkcs8(bytes: &[u8]) -> Option<Key> {
-    let info = PrivateKeyInfo::try_from(bytes).ok()?;
+    let info = PrivateKeyInfoRef::try_from(bytes).ok()?;
     match info.algorithm.oid {
-        RSA => rsa(info.private_key),
+        RSA => rsa(info.private_key.as_bytes()),
         ED25519 => {
-            let seed = OctetString::from_der(info.private_key).ok()?;
+            let seed = OctetString::from_der(info.private_key.as_bytes()).ok()?;
             Some(Key::from_seed(seed.as_bytes().try_into().ok()?))
         }
         _ => {
             let curve = Curve::of_identifier(&info.algorithm)?;
-            EcKey::from_sec1(info.private_key, Some(curve)).map(Key::Ec)
+            EcKey::from_sec1(info.private_key.as_bytes(), Some(curve)).map(Key::Ec)
         }
     }
 }

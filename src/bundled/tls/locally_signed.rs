@@ -38,7 +38,7 @@ impl Resource for LocallySigned {
     fn warnings(&self, planned: &Object) -> Faults {
         let authority = authority(planned).ok();
         let may_sign = authority.as_ref().map(|authority| {
-            let constraints = authority.get::<BasicConstraints>().ok().flatten();
+            let constraints = authority.get_extension::<BasicConstraints>().ok().flatten();
             constraints.is_some_and(|(_, constraints)| constraints.ca)
         });
         match may_sign {
@@ -56,7 +56,7 @@ impl Resource for LocallySigned {
         let request = request::read(planned.text("cert_request_pem").unwrap_or_default())?;
         let key = Key::from_pem(planned.text("ca_private_key_pem").unwrap_or_default())?;
         let authority = authority(&planned)?;
-        if key.public()? != authority.subject_public_key_info {
+        if key.public()? != *authority.subject_public_key_info() {
             return Err(Fault::error(
                 "`ca_private_key_pem` is not the key of `ca_cert_pem`",
                 "The certificate of the authority must be for the key that signs.",
@@ -68,13 +68,15 @@ impl Resource for LocallySigned {
             alternatives: alternative::taken_over(request::alternatives(&request)?),
             key: request.public_key,
         };
-        let key_id = authority.get::<SubjectKeyIdentifier>().map_err(not_made)?;
+        let key_id = authority
+            .get_extension::<SubjectKeyIdentifier>()
+            .map_err(not_made)?;
         let key_id = match key_id {
-            Some((_, id)) if holder.name != authority.subject => KeyId::Known(id.0),
+            Some((_, id)) if holder.name != *authority.subject() => KeyId::Known(id.0),
             _ => KeyId::None,
         };
         let issuer = Issuer {
-            name: authority.subject,
+            name: authority.subject().clone(),
             key: &key,
             key_id,
         };
@@ -90,5 +92,5 @@ impl Resource for LocallySigned {
 fn authority(planned: &Object) -> Result<TbsCertificate, Fault> {
     let text = planned.text("ca_cert_pem").unwrap_or_default();
     let certificate = certificate::read(text)?;
-    Ok(certificate.tbs_certificate)
+    Ok(certificate.tbs_certificate().clone())
 }

@@ -4,10 +4,11 @@ use super::key::not_made;
 use crate::kit::{Fault, Field, Object, Presence};
 use pravo_model::Data;
 use pravo_model::hash::hex;
+use std::collections::BTreeSet;
 use x509_cert::attr::AttributeTypeAndValue;
-use x509_cert::der::asn1::{Any, ObjectIdentifier, SetOfVec};
+use x509_cert::der::asn1::{Any, ObjectIdentifier};
 use x509_cert::der::{Encode, Tag, Tagged};
-use x509_cert::name::{RdnSequence, RelativeDistinguishedName};
+use x509_cert::name::{Name, RdnSequence, RelativeDistinguishedName};
 
 const EMAIL: ObjectIdentifier = oid("1.2.840.113549.1.9.1");
 
@@ -53,9 +54,9 @@ pub(super) fn field() -> Field {
 ///
 /// # Errors
 /// Fails if a string can't be encoded.
-pub(super) fn configured(planned: &Object) -> Result<RdnSequence, Fault> {
+pub(super) fn configured(planned: &Object) -> Result<Name, Fault> {
     let Some(block) = planned.list("subject").first().and_then(Object::of) else {
-        return Ok(RdnSequence::default());
+        return Ok(Name::default());
     };
     let mut parts = Parts::default();
     for ((name, ..), texts) in PARTS.iter().zip(&mut parts.texts) {
@@ -66,7 +67,7 @@ pub(super) fn configured(planned: &Object) -> Result<RdnSequence, Fault> {
         let known = items.iter().filter_map(Data::as_str);
         texts.extend(known.filter(|text| !text.is_empty()).map(str::to_owned));
     }
-    let mut name = parts.name()?;
+    let mut name = RdnSequence::from(parts.name()?);
     if let Some(address) = block.text("email_address").filter(|text| !text.is_empty()) {
         if !address.is_ascii() {
             return Err(Fault::error(
@@ -74,17 +75,16 @@ pub(super) fn configured(planned: &Object) -> Result<RdnSequence, Fault> {
                 "It must be ASCII.",
             ));
         }
-        name.0
-            .push(one(EMAIL, Any::new(Tag::Ia5String, address.as_bytes()))?);
+        name.push(one(EMAIL, Any::new(Tag::Ia5String, address.as_bytes()))?);
     }
-    Ok(name)
+    Ok(Name::hazmat_from_rdn_sequence(name))
 }
 
 impl Parts {
     /// Takes a name apart.
-    pub(super) fn of(name: &RdnSequence) -> Self {
+    pub(super) fn of(name: &Name) -> Self {
         let mut parts = Self::default();
-        for attribute in name.0.iter().flat_map(|one| one.0.iter()) {
+        for attribute in name.iter() {
             let index = PARTS.iter().position(|part| part.1 == attribute.oid);
             match (index, text(&attribute.value)) {
                 (Some(index), Some(text)) => {
@@ -105,21 +105,22 @@ impl Parts {
     ///
     /// # Errors
     /// Fails if a string can't be encoded.
-    pub(super) fn name(&self) -> Result<RdnSequence, Fault> {
-        let mut name = Vec::new();
+    pub(super) fn name(&self) -> Result<Name, Fault> {
+        let mut name = RdnSequence::default();
         for (part, texts) in PARTS.iter().zip(&self.texts) {
-            let mut set = SetOfVec::new();
-            for text in texts {
+            let mut set = RelativeDistinguishedName::default();
+            // The same text twice is one member of the set.
+            for text in BTreeSet::from_iter(texts) {
                 let oid = part.1;
                 let value = text_value(text).map_err(not_made)?;
-                // The same text twice is one member of the set.
-                let _ = set.insert(AttributeTypeAndValue { oid, value });
+                set.insert(AttributeTypeAndValue { oid, value })
+                    .map_err(not_made)?;
             }
             if !set.is_empty() {
-                name.push(RelativeDistinguishedName(set));
+                name.push(set);
             }
         }
-        Ok(RdnSequence(name))
+        Ok(Name::hazmat_from_rdn_sequence(name))
     }
 
     /// Returns the name as people read it: the last part first.
@@ -152,8 +153,8 @@ fn one(
     value: x509_cert::der::Result<Any>,
 ) -> Result<RelativeDistinguishedName, Fault> {
     let value = value.map_err(not_made)?;
-    let set = SetOfVec::try_from([AttributeTypeAndValue { oid, value }]);
-    set.map(RelativeDistinguishedName).map_err(not_made)
+    RelativeDistinguishedName::try_from(vec![AttributeTypeAndValue { oid, value }])
+        .map_err(not_made)
 }
 
 /// A text in the narrowest form that holds it.

@@ -7,7 +7,7 @@ use crate::encoding::base64;
 use crate::kit::Fault;
 use crate::secure;
 use rsa::traits::{PrivateKeyParts, PublicKeyParts};
-use rsa::{BigUint, RsaPrivateKey};
+use rsa::{BoxedUint, PrivateKey};
 
 const LABEL: &str = "OPENSSH PRIVATE KEY";
 const MAGIC: &[u8] = b"openssh-key-v1\0";
@@ -21,8 +21,8 @@ pub(super) fn public(key: &Key) -> Option<Vec<u8>> {
     match key {
         Key::Rsa(key) => {
             out.text(RSA);
-            out.number(&key.e().to_bytes_be());
-            out.number(&key.n().to_bytes_be());
+            out.number(&key.e().to_be_bytes());
+            out.number(&key.n().to_be_bytes());
         }
         Key::Ec(key) => {
             let curve = curve_name(key.curve())?;
@@ -63,8 +63,8 @@ pub(super) fn private(key: &Key) -> Result<Option<String>, Fault> {
                 .crt_coefficient()
                 .ok_or_else(|| not_made("the primes do not fit"))?;
             inner.text(RSA);
-            for number in [key.n(), key.e(), key.d(), &inverse, p, q] {
-                inner.number(&number.to_bytes_be());
+            for number in [key.n().as_ref(), key.e(), key.d(), &inverse, p, q] {
+                inner.number(&number.to_be_bytes());
             }
         }
         Key::Ec(key) => {
@@ -120,7 +120,7 @@ fn parse(bytes: &[u8]) -> Option<Key> {
     }
     match inner.text()? {
         RSA => {
-            let mut number = || inner.text().map(BigUint::from_bytes_be);
+            let mut number = || inner.text().map(BoxedUint::from_be_slice_vartime);
             let (n, e, d, _, p, q) = (
                 number()?,
                 number()?,
@@ -129,8 +129,7 @@ fn parse(bytes: &[u8]) -> Option<Key> {
                 number()?,
                 number()?,
             );
-            let key = RsaPrivateKey::from_components(n, e, d, vec![p, q]).ok()?;
-            key.validate().ok()?;
+            let key = PrivateKey::from_components(n, e, d, vec![p, q]).ok()?;
             Some(Key::Rsa(Box::new(key)))
         }
         ED25519 => {
@@ -148,9 +147,9 @@ fn parse(bytes: &[u8]) -> Option<Key> {
     }
 }
 
-fn primes(key: &RsaPrivateKey) -> Result<(&BigUint, &BigUint), Fault> {
+fn primes(key: &PrivateKey) -> Result<(&BoxedUint, &BoxedUint), Fault> {
     match key.primes() {
-        [p, q] => Ok((p, q)),
+        [p, q] => Ok((p.as_ref(), q.as_ref())),
         _ => Err(not_made("OpenSSH takes RSA keys of two primes only")),
     }
 }

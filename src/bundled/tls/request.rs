@@ -47,7 +47,7 @@ fn written(planned: &Object, key: &Key) -> Result<Vec<u8>, Fault> {
     let alternatives = alternative::configured(planned)?;
     let mut attributes = Attributes::default();
     if !alternatives.0.is_empty() {
-        let wanted = extension(&alternatives, subject.0.is_empty())?;
+        let wanted = extension(&alternatives, subject.is_empty())?;
         let wanted = Attribute::try_from(ExtensionReq(vec![wanted])).map_err(not_made)?;
         attributes = SetOfVec::try_from([wanted]).map_err(not_made)?;
     }

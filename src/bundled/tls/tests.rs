@@ -36,7 +36,7 @@ fn made(key: &key::Key, entries: &[(&str, Data)]) -> (Object, TbsCertificate) {
         .create(planned(key, entries))
         .unwrap();
     let certificate = certificate::read(object.text("cert_pem").unwrap()).unwrap();
-    (object, certificate.tbs_certificate)
+    (object, certificate.tbs_certificate().clone())
 }
 
 fn texts(texts: &[&str]) -> Data {
@@ -54,7 +54,7 @@ fn extensions_have_their_order() {
         ("dns_names", texts(&["a.example"])),
     ];
     let (_, certificate) = made(&key, &all);
-    let extensions = certificate.extensions.as_deref().unwrap_or_default();
+    let extensions = certificate.extensions().unwrap();
     let found: Vec<_> = extensions
         .iter()
         .map(|extension| (extension.extn_id.to_string(), extension.critical))
@@ -72,17 +72,20 @@ fn extensions_have_their_order() {
         expected.map(|(oid, critical)| (oid.to_owned(), critical))
     );
     let own = certificate
-        .get::<SubjectKeyIdentifier>()
+        .get_extension::<SubjectKeyIdentifier>()
         .unwrap()
         .unwrap()
         .1;
     let signer = certificate
-        .get::<AuthorityKeyIdentifier>()
+        .get_extension::<AuthorityKeyIdentifier>()
         .unwrap()
         .unwrap()
         .1;
     assert_eq!(signer.key_identifier, Some(own.0));
-    let (_, constraints) = certificate.get::<BasicConstraints>().unwrap().unwrap();
+    let (_, constraints) = certificate
+        .get_extension::<BasicConstraints>()
+        .unwrap()
+        .unwrap();
     assert_eq!(
         (constraints.ca, constraints.path_len_constraint),
         (true, Some(3))
@@ -97,7 +100,10 @@ fn a_path_length_of_0_is_not_written() {
         ("max_path_length", 0.into()),
     ];
     let (_, certificate) = made(&key, &none);
-    let (_, constraints) = certificate.get::<BasicConstraints>().unwrap().unwrap();
+    let (_, constraints) = certificate
+        .get_extension::<BasicConstraints>()
+        .unwrap()
+        .unwrap();
     assert_eq!(constraints.path_len_constraint, None);
     let (object, _) = made(&key, &[]);
     assert_eq!(object.get("max_path_length"), &Data::Null);
@@ -123,9 +129,9 @@ fn every_signature_is_that_of_its_key() {
         let public = key.public().unwrap();
         let bits = public.subject_public_key.raw_bytes();
         use x509_cert::der::Encode;
-        let signed = certificate.tbs_certificate.to_der().unwrap();
+        let signed = certificate.tbs_certificate().to_der().unwrap();
         check::UnparsedPublicKey::new(algorithm, bits)
-            .verify(&signed, certificate.signature.raw_bytes())
+            .verify(&signed, certificate.signature().raw_bytes())
             .unwrap();
     }
 }

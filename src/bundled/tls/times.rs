@@ -29,10 +29,7 @@ pub(super) fn later(start: Timestamp, hours: i64) -> Result<Timestamp, Fault> {
 /// # Errors
 /// Fails if a certificate can't express it.
 pub(super) fn validity(start: Timestamp, end: Timestamp) -> Result<Validity, Fault> {
-    Ok(Validity {
-        not_before: time(start)?,
-        not_after: time(end)?,
-    })
+    Ok(Validity::new(time(start)?, time(end)?))
 }
 
 /// A time before 2050 has a form of its own.

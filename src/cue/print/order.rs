@@ -13,7 +13,7 @@ use crate::eval::model::vertex::VId;
 use mentions::Mention;
 use rows::Literals;
 
-pub(super) type Arcs = SmallVec<[VId; 16]>;
+pub(super) type Arcs = SmallVec<VId, 16>;
 
 /// The vertices that decide the order of fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,16 +98,16 @@ impl Orders {
     }
 
     /// Returns the order of the text, if one literal declares all the fields.
-    fn order_of_only_row(&self, count: usize) -> Option<SmallVec<[usize; 16]>> {
+    fn order_of_only_row(&self, count: usize) -> Option<SmallVec<usize, 16>> {
         let row = |it: &Mention| (it.literal, it.round);
         let first = row(self.mentions.first()?);
         if self.mentions.iter().any(|it| row(it) != first) {
             return None;
         }
 
-        let mut is_listed: SmallVec<[bool; 32]> = smallvec::smallvec![false; count];
+        let mut is_listed: SmallVec<bool, 32> = std::iter::repeat_n(false, count).collect();
         let mut order = SmallVec::from_iter(self.mentions.iter().map(|it| it.field));
-        order.retain(|field: &mut usize| !std::mem::replace(&mut is_listed[*field], true));
+        order.retain(|field: &usize| !std::mem::replace(&mut is_listed[*field], true));
         (order.len() == count).then_some(order)
     }
 
@@ -115,12 +115,13 @@ impl Orders {
         let rows = literals.rows(&self.mentions);
 
         self.pairs.clear();
-        let mut last_mention: SmallVec<[Option<RowId>; 32]> = smallvec::smallvec![None; count];
+        let mut last_mention: SmallVec<Option<RowId>, 32> =
+            std::iter::repeat_n(None, count).collect();
         let mut current = RowId::default();
         for file in rows.chunk_by(|a, b| ev.sources.file_of(a.pos) == ev.sources.file_of(b.pos)) {
             current.file += 1;
             // The last fields of the rows before. Rows that stand side by side all follow these.
-            let mut ends: SmallVec<[usize; 4]> = SmallVec::new();
+            let mut ends: SmallVec<usize, 4> = SmallVec::new();
             for side_by_side in file.chunk_by(|a, b| a.is_joined && b.is_joined) {
                 let mut next_ends = SmallVec::new();
                 for row in side_by_side {

@@ -1,12 +1,14 @@
 //! Checks an archive against the `checksum` parameter of its source.
 
 use crate::InstallError;
+use digest_io::IoWrapper;
 use md5::Md5;
 use pravo_model::hash::hex;
 use sha1::Sha1;
+use sha2::digest::Update;
 use sha2::{Digest, Sha256, Sha512};
 use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 
 /// Fails unless a file has a checksum such as `sha256:HEX`. Without a kind, its length tells.
 pub(super) fn verify(file: &mut File, wanted: &str) -> Result<(), InstallError> {
@@ -32,8 +34,8 @@ pub(super) fn verify(file: &mut File, wanted: &str) -> Result<(), InstallError> 
     Ok(())
 }
 
-fn digest<D: Digest + Write>(file: &mut File) -> io::Result<String> {
-    let mut hasher = D::new();
+fn digest<D: Digest + Update>(file: &mut File) -> io::Result<String> {
+    let mut hasher = IoWrapper(D::new());
     io::copy(file, &mut hasher)?;
-    Ok(hex(&hasher.finalize()))
+    Ok(hex(&hasher.0.finalize()))
 }

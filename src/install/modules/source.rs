@@ -2,6 +2,7 @@
 
 use super::DefaultRegistry;
 use crate::archive::plain_name;
+use pravo_model::hash::hex;
 use pravo_model::meta::Cloud;
 use pravo_provider::Source as Provider;
 use pravo_provider::find::DEFAULT_HOST;
@@ -115,7 +116,7 @@ impl Source {
     /// part of an address may be a token.
     pub(super) fn digest(&self) -> String {
         let parts = serde_json::json!([self.start(), self.parameters()]);
-        format!("sha256:{:x}", Sha256::digest(parts.to_string()))
+        format!("sha256:{}", hex(&Sha256::digest(parts.to_string())))
     }
 
     /// Returns a digest of the parameters that its text leaves out.
@@ -182,7 +183,7 @@ fn decoded(pair: &str) -> (String, String) {
 }
 
 fn digest_of<'a>(pairs: impl Iterator<Item = &'a str>) -> String {
-    format!("{:x}", Sha256::digest(Vec::from_iter(pairs).join("&")))
+    hex(&Sha256::digest(Vec::from_iter(pairs).join("&")))
 }
 
 impl Package {

@@ -10,6 +10,7 @@ use crate::registry::discover;
 use crate::tokens::{CredentialScope, normal};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
+use pravo_model::hash::hex;
 use pravo_model::terraform::LockInfo;
 use pravo_provider::find::config;
 use reqwest::Method;
@@ -254,7 +255,7 @@ impl StateServer for Workspace {
         let attributes = json!({
             "serial": file["serial"],
             "lineage": file["lineage"],
-            "md5": format!("{:x}", Md5::digest(text)),
+            "md5": hex(&Md5::digest(text)),
             "state": BASE64_STANDARD.encode(text),
             "json-state-outputs": BASE64_STANDARD.encode(file["outputs"].to_string()),
         });

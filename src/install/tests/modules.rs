@@ -260,9 +260,9 @@ fn a_tar_archive_may_have_odd_entries() {
     let packed = builder.into_inner().unwrap().finish().unwrap();
     fs::write(root.path("a.tar.bz2"), &packed).unwrap();
     let source = format!(
-        "file://{}?checksum=md5:{:x}",
+        "file://{}?checksum=md5:{}",
         root.path("a.tar.bz2").display(),
-        <md5::Md5 as md5::Digest>::digest(&packed)
+        pravo_model::hash::hex(&<md5::Md5 as md5::Digest>::digest(&packed))
     );
     assert_eq!(root.get(&source, None).unwrap(), "text");
 }

@@ -43,7 +43,7 @@ pub(super) fn new_key() -> SignedSecretKey {
         .can_certify(true)
         .primary_user_id("Trial <trial@example.com>".into());
     let parameters = parameters.build().unwrap();
-    parameters.generate(rand::thread_rng()).unwrap()
+    parameters.generate(&mut rand::rng()).unwrap()
 }
 
 pub(super) fn armored(key: &SignedSecretKey) -> String {
@@ -52,7 +52,7 @@ pub(super) fn armored(key: &SignedSecretKey) -> String {
 }
 
 pub(super) fn sign(key: &SignedSecretKey, text: &[u8]) -> Vec<u8> {
-    let (random, password) = (rand::thread_rng(), Password::empty());
+    let (random, password) = (&mut rand::rng(), Password::empty());
     let hash = HashAlgorithm::Sha256;
     let signature =
         DetachedSignature::sign_binary_data(random, &key.primary_key, &password, hash, text);

@@ -213,5 +213,8 @@ fn unfit(kind: &Type) -> Error {
 
 /// Converts a number to JSON without losing digits.
 pub(crate) fn json_number(number: &Number) -> serde_json::Number {
-    serde_json::Number::from_string_unchecked(number.as_str().to_owned())
+    number
+        .as_str()
+        .parse()
+        .expect("canonical text is a JSON number")
 }

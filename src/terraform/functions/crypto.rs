@@ -9,7 +9,7 @@ use pravo_model::Type;
 use pravo_model::hash::hex;
 use rsa::pkcs1::DecodeRsaPrivateKey;
 use rsa::pkcs8::DecodePrivateKey;
-use rsa::{Pkcs1v15Encrypt, RsaPrivateKey};
+use rsa::{Pkcs1v15Encrypt, PrivateKey};
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 use uuid::Uuid;
@@ -105,7 +105,7 @@ fn decrypt(call: &Call<'_>) -> Result<Value> {
             .with_help("convert the key with ssh-keygen -p -m PEM"));
     }
 
-    let key = RsaPrivateKey::from_pkcs1_pem(pem).or_else(|_| RsaPrivateKey::from_pkcs8_pem(pem));
+    let key = PrivateKey::from_pkcs1_pem(pem).or_else(|_| PrivateKey::from_pkcs8_pem(pem));
     let key = key.map_err(|_| Error::argument(1, "want a private RSA key in PEM"))?;
     let plain = key.decrypt(Pkcs1v15Encrypt, &from_base64(call)?);
     to_text(plain.map_err(|_| Error::argument(0, "the key does not decrypt this"))?)

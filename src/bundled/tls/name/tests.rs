@@ -26,7 +26,7 @@ fn every_part_has_its_place() {
         ("street_address", lines),
     ]);
     let name = configured(&all).unwrap();
-    assert_eq!(name.0.len(), 10);
+    assert_eq!(name.len(), 10);
     let shown = Parts::of(&name).shown();
     // The address is written as the text it is, not as the text of e-mail that it was.
     let expected = "SERIALNUMBER=42,CN=cn,OU=ou,O=o,POSTALCODE=pc,STREET=1 St+STREET=2 St,L=l,ST=st,\
@@ -37,11 +37,8 @@ fn every_part_has_its_place() {
 #[test]
 fn empty_parts_are_left_out() {
     let empty = subject(&[("common_name", "".into()), ("country", Data::Null)]);
-    assert_eq!(configured(&empty).unwrap(), RdnSequence::default());
-    assert_eq!(
-        configured(&Object::default()).unwrap(),
-        RdnSequence::default()
-    );
+    assert_eq!(configured(&empty).unwrap(), Name::default());
+    assert_eq!(configured(&Object::default()).unwrap(), Name::default());
 }
 
 #[test]

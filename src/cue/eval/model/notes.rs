@@ -102,9 +102,9 @@ pub(crate) struct Notes {
     /// The parts of the vertex that were left undecided.
     pub(crate) undecided: ThinVec<Undecided>,
     /// The nodes that the vertex stands for.
-    pub(crate) nodes: SmallVec<[NodeNote; 1]>,
+    pub(crate) nodes: SmallVec<NodeNote, 1>,
     /// The addresses of the values that the vertex is a copy of.
-    pub(crate) copy_of: SmallVec<[AddressId; 2]>,
+    pub(crate) copy_of: SmallVec<AddressId, 2>,
     /// The address whose answer the vertex does not get, because it is that node's configuration.
     pub(crate) config_of: Option<AddressId>,
 }

@@ -196,7 +196,7 @@ pub struct Vertex {
     /// The number of the parent's patterns that were matched against the label.
     pub(crate) matched: u32,
     pub(crate) work: NId,
-    pub(crate) conjuncts: SmallVec<[Conjunct; 1]>,
+    pub(crate) conjuncts: SmallVec<Conjunct, 1>,
     pub(crate) arcs: ThinVec<VId>,
     body: Option<Box<Body>>,
     notes: Option<Box<Notes>>,

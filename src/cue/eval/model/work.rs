@@ -227,7 +227,7 @@ pub(crate) struct Work {
     /// The literals and copies that were taken, so that none is taken twice.
     pub(crate) seen: Seen,
     /// The seals of the copies that each reference inside a definition has made.
-    pub(crate) sealed_copies: FxHashMap<Key, SmallVec<[MarkId; 4]>>,
+    pub(crate) sealed_copies: FxHashMap<Key, SmallVec<MarkId, 4>>,
     /// The validators, and the bounds that are neither upper nor lower.
     pub(crate) checks: Vec<(Val, CloseInfo)>,
     /// The references that repeat and are not fed, each with its target.

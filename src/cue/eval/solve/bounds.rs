@@ -113,7 +113,7 @@ impl Evaluator {
         if wins { Some(new) } else { known }
     }
 
-    pub(super) fn bounds_of(&self, v: VId) -> SmallVec<[Val; 4]> {
+    pub(super) fn bounds_of(&self, v: VId) -> SmallVec<Val, 4> {
         let work = self.vertices.work(v);
         let others = work
             .checks

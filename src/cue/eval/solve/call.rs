@@ -177,7 +177,7 @@ impl Evaluator {
         env: EnvId,
     ) -> Result<Val, ErrId> {
         let func = self.func(id);
-        let mut written: SmallVec<[XId; 4]> = self.program.arg_list(written).into();
+        let mut written: SmallVec<XId, 4> = self.program.arg_list(written).into();
         if is_validator(func, written.len()) {
             let args = self.arguments(id, &written, 1, env)?;
             return Ok(self.values.new_validator(

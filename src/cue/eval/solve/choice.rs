@@ -357,7 +357,7 @@ impl Evaluator {
             return trials;
         }
         let mut distinct: Vec<(VId, bool)> = Vec::new();
-        let mut similar: FxHashMap<Key, SmallVec<[usize; 1]>> = FxHashMap::default();
+        let mut similar: FxHashMap<Key, SmallVec<usize, 1>> = FxHashMap::default();
         for (trial, is_default) in trials {
             let candidates = similar.entry(self.outline_key(trial)).or_default();
             let twin = candidates.iter().copied().find(|index| {
@@ -430,7 +430,7 @@ impl Evaluator {
     /// Lets go of all but the surviving trials. `is_private` says that nobody else has seen any.
     fn drop_trials(&mut self, v: VId, is_private: bool) {
         let base = self.vertices[v].base;
-        let mut kept: SmallVec<[VId; 4]> = match base.data {
+        let mut kept: SmallVec<VId, 4> = match base.data {
             Data::Disj(d) => self.values[d]
                 .values
                 .iter()

@@ -50,7 +50,7 @@ impl CopyNote {
 /// can double with each level.
 const MAX_COPIES: usize = 4;
 
-type Demands = SmallVec<[Demand; 4]>;
+type Demands = SmallVec<Demand, 4>;
 
 impl Evaluator {
     pub(super) fn mark(&mut self, around: MarkId, mark: Mark) -> MarkId {
@@ -152,7 +152,7 @@ impl Evaluator {
     }
 
     /// Adds to the marks of some declarations those of the copies that they stand for.
-    fn with_reused(&self, own: impl Iterator<Item = MarkId>) -> SmallVec<[MarkId; 4]> {
+    fn with_reused(&self, own: impl Iterator<Item = MarkId>) -> SmallVec<MarkId, 4> {
         let mut all = SmallVec::from_iter(own);
         let mut seen = FxHashSet::default();
         let mut next = 0;
@@ -276,7 +276,7 @@ impl Evaluator {
                 .marks(reference)
                 .any(|known| known.mark.host() == mark.host()),
         };
-        let kept: SmallVec<[Mark; 4]> = self
+        let kept: SmallVec<Mark, 4> = self
             .frames
             .marks(original)
             .map(|marks| marks.mark)
@@ -374,14 +374,14 @@ impl Evaluator {
             .filter(|literal| literal.has_ellipsis);
         let open = self.with_reused(open.map(|literal| literal.info.marks));
         let lifted = vertex.body().map_or(&[][..], |body| &body.lifted);
-        let holds = |demand: &mut Demand| {
+        let holds = |demand: &Demand| {
             let (Demand::Seal(key, _) | Demand::Host(key)) = *demand;
             !lifted.contains(&key) && !open.iter().any(|marks| self.is_witness(*demand, *marks))
         };
         demands.retain(holds);
         deep.retain(holds);
 
-        let mut hosts: SmallVec<[Key; 2]> = deep
+        let mut hosts: SmallVec<Key, 2> = deep
             .into_iter()
             .filter_map(|demand| self.closed_host(demand))
             .collect();

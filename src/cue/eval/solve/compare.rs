@@ -49,7 +49,7 @@ impl Evaluator {
             .conjuncts(self.member(comparator, less)?)
             .iter()
             .map(|conjunct| self.program.conjunct_expr(conjunct));
-        let tests: SmallVec<[XId; 2]> = written
+        let tests: SmallVec<XId, 2> = written
             .filter(|x| {
                 !matches!(
                     self.program.expr(*x),

@@ -233,7 +233,7 @@ impl Evaluator {
         };
         let mut next = trail;
         if !self.frames.trail(trail).all(|earlier| stays(&earlier)) {
-            let mut kept: SmallVec<[RefNode; 8]> =
+            let mut kept: SmallVec<RefNode, 8> =
                 self.frames.trail(trail).filter(stays).copied().collect();
             // The position of the first reference still decides the order in which fields are
             // printed.
@@ -251,7 +251,7 @@ impl Evaluator {
         self.frames.add_reference(RefNode { next, ..visit })
     }
 
-    pub(super) fn extended(&mut self, trail: RefId, latest_first: SmallVec<[RefNode; 8]>) -> RefId {
+    pub(super) fn extended(&mut self, trail: RefId, latest_first: SmallVec<RefNode, 8>) -> RefId {
         let visits = latest_first.into_iter().rev();
         visits.fold(trail, |next, visit| {
             self.frames.add_reference(RefNode { next, ..visit })

@@ -219,7 +219,7 @@ impl Evaluator {
         let mut wait = Wait::NONE;
         let mut errors = Vec::new();
         // A loop that runs meanwhile may sort the fields.
-        let fields: SmallVec<[VId; 16]> = SmallVec::from_slice(&self.vertices[v].arcs);
+        let fields: SmallVec<VId, 16> = SmallVec::from(&self.vertices[v].arcs[..]);
         self.count_looks(v, fields.len());
         for field in fields {
             let arc = self.vertices[field].arc;

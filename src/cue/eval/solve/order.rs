@@ -356,7 +356,7 @@ impl Evaluator {
     fn rank(&self, v: VId, place: PlaceId, x: XId, depth: u32) -> Rank {
         let mut rank = Rank::default();
         let mut delay = Delay::default();
-        let turns: SmallVec<[&Place; 16]> = self.frames.turns(place).collect();
+        let turns: SmallVec<&Place, 16> = self.frames.turns(place).collect();
         let mut has_read_own = false;
         let mut is_in_earlier_struct = false;
         let mut evaluated_until = None;

@@ -68,7 +68,7 @@ impl Evaluator {
     }
 
     fn settle_line(&mut self, v: VId, question: Question) -> Wait {
-        let mut line: SmallVec<[VId; 8]> = smallvec::smallvec![v];
+        let mut line: SmallVec<VId, 8> = SmallVec::from([v]);
         let mut top = &self.vertices[v];
         while top.role == Role::Field && self.vertices[top.parent].stage < Stage::Settled {
             line.push(top.parent);

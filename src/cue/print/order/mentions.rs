@@ -106,8 +106,8 @@ fn loops_with_computed_labels(ev: &Evaluator, fields: &[VId]) -> FxHashSet<SId> 
 
 /// Returns the declarations of a field. One that several references bring counts only for the first
 /// of them.
-fn declarations(ev: &Evaluator, v: VId, field: VId) -> SmallVec<[(DId, &Conjunct); 4]> {
-    let mut all = SmallVec::<[_; 4]>::new();
+fn declarations(ev: &Evaluator, v: VId, field: VId) -> SmallVec<(DId, &Conjunct), 4> {
+    let mut all = SmallVec::<_, 4>::new();
     for conjunct in ev.conjuncts(field) {
         if let Item::Decl(decl) = conjunct.item
             && !matches!(ev.program.decl(decl), Decl::Pattern { .. })

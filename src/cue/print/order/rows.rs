@@ -29,7 +29,7 @@ pub(super) struct Literals<'e> {
     all: &'e [StructInfo],
     places: Places,
     repeated: Vec<SId>,
-    operands: SmallVec<[Operand; 4]>,
+    operands: SmallVec<Operand, 4>,
 }
 
 impl<'e> Literals<'e> {
@@ -55,8 +55,8 @@ impl<'e> Literals<'e> {
     }
 
     /// Returns the rows in the order of their positions.
-    pub(super) fn rows<'a>(&self, mentions: &'a [Mention]) -> SmallVec<[Row<'a>; 4]> {
-        let mut rows: SmallVec<[Row<'a>; 4]> = mentions
+    pub(super) fn rows<'a>(&self, mentions: &'a [Mention]) -> SmallVec<Row<'a>, 4> {
+        let mut rows: SmallVec<Row<'a>, 4> = mentions
             .chunk_by(|a, b| {
                 a.literal == b.literal && (a.round == b.round || !a.reference.is_some())
             })
@@ -64,7 +64,7 @@ impl<'e> Literals<'e> {
             .collect();
 
         let literal_of = |row: &Row<'_>| self.ev.program.decl_struct(row.mentions[0].decl);
-        let mut with_fields: SmallVec<[SId; 8]> = rows.iter().map(literal_of).collect();
+        let mut with_fields: SmallVec<SId, 8> = rows.iter().map(literal_of).collect();
         with_fields.sort_unstable();
         let is_empty = |it: &&StructInfo| with_fields.binary_search(&it.lit).is_err();
         rows.extend(
@@ -163,14 +163,14 @@ fn indirect_places(ev: &Evaluator, v: VId, fields: &[VId]) -> Places {
         FxHashMap::from_iter(literals.flat_map(|it| embedded(ev, it).map(move |x| (x, it))));
 
     for field in fields {
-        let mut conjuncts = SmallVec::<[_; 4]>::from_iter(ev.conjuncts(*field));
+        let mut conjuncts = SmallVec::<_, 4>::from_iter(ev.conjuncts(*field));
         if !hosts.is_empty() {
             conjuncts.sort_by_cached_key(|conjunct| ev.arrival(v, conjunct));
         }
 
         for wants_patterns in [false, true] {
             // A pattern that several references bring counts for the first of them.
-            let mut patterns: SmallVec<[DId; 4]> = SmallVec::new();
+            let mut patterns: SmallVec<DId, 4> = SmallVec::new();
             for conjunct in &conjuncts {
                 let Item::Decl(decl) = conjunct.item else {
                     continue;
@@ -222,12 +222,12 @@ enum Operand {
 }
 
 /// Returns the operands of `&` in the declarations of a value, sorted.
-fn joined_operands(ev: &Evaluator, around: Around) -> SmallVec<[Operand; 4]> {
+fn joined_operands(ev: &Evaluator, around: Around) -> SmallVec<Operand, 4> {
     let conjuncts = around.joins.iter().flat_map(|v| ev.conjuncts(*v));
-    let mut left: SmallVec<[_; 8]> = conjuncts
+    let mut left: SmallVec<_, 8> = conjuncts
         .map(|conjunct| (ev.program.conjunct_expr(conjunct), false))
         .collect();
-    let mut operands: SmallVec<[Operand; 4]> = SmallVec::new();
+    let mut operands: SmallVec<Operand, 4> = SmallVec::new();
     let mut calls = FxHashSet::default();
     while let Some((x, is_operand)) = left.pop() {
         match ev.program.expr(x) {

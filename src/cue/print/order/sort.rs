@@ -5,7 +5,7 @@ use std::collections::BinaryHeap;
 
 use smallvec::SmallVec;
 
-type Numbers = SmallVec<[usize; 16]>;
+type Numbers = SmallVec<usize, 16>;
 
 /// Returns the numbers below `count`. Of those that may come next, the smallest name does. Things
 /// whose pairs contradict each other stay together, and go by name.
@@ -43,7 +43,7 @@ fn without_cycles<'n>(
 ) -> Numbers {
     pairs.retain(|(first, second)| first != second);
     pairs.sort_unstable();
-    let mut waiting: Numbers = smallvec::smallvec![0; count];
+    let mut waiting: Numbers = std::iter::repeat_n(0, count).collect();
     pairs.iter().for_each(|(_, second)| waiting[*second] += 1);
 
     let entry = |number| Reverse((name(number), number));

@@ -6,7 +6,7 @@ use crate::syntax::token::Tok;
 use crate::syntax::tree::{Alias, CommentGroup, Expr, ExprId, ListCommas, LitKind, NodeId, Op};
 use smallvec::SmallVec;
 
-type Items = SmallVec<[ExprId; 8]>;
+type Items = SmallVec<ExprId, 8>;
 
 impl Parser<'_> {
     /// Reads an expression that may begin with `X=`.

@@ -129,7 +129,7 @@ impl Parser<'_> {
 
     /// Reads the rest of a field. `a: b: c: 1` is read in a loop, and built from the inside.
     fn field(&mut self, mut head: Head) -> Result<Decl> {
-        let mut outer = SmallVec::<[Head; 2]>::new();
+        let mut outer = SmallVec::<Head, 2>::new();
         let mut value = self.label_or_value()?;
         while let Some(inner) = self.head(value)? {
             outer.push(std::mem::replace(&mut head, inner));

@@ -1,7 +1,7 @@
 //! Lists the expressions inside an expression.
 
 use super::{Clause, Expr, ExprId, Op, Tree};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 impl Tree {
     /// Returns the operands of `a | b | c`.
@@ -27,7 +27,7 @@ impl Tree {
 
     /// Returns the operands of an expression. A struct has none, and the name in a selector is
     /// no operand.
-    pub(crate) fn operands(&self, x: ExprId) -> SmallVec<[ExprId; 4]> {
+    pub(crate) fn operands(&self, x: ExprId) -> SmallVec<ExprId, 4> {
         match self.expr(x) {
             Expr::Bad
             | Expr::Bottom
@@ -40,9 +40,9 @@ impl Tree {
             | Expr::Paren(x, _)
             | Expr::Selector(x, _)
             | Expr::Open(x, _)
-            | Expr::Optional(x, _) => smallvec![x],
-            Expr::Alias(alias) => smallvec![alias.expr],
-            Expr::Binary(_, x, y, _) | Expr::Index(x, y, _) => smallvec![x, y],
+            | Expr::Optional(x, _) => SmallVec::from([x]),
+            Expr::Alias(alias) => SmallVec::from([alias.expr]),
+            Expr::Binary(_, x, y, _) | Expr::Index(x, y, _) => SmallVec::from([x, y]),
             Expr::Interpolation(items) | Expr::List { items, .. } => self.list(items).into(),
             Expr::Slice { x, ends, .. } => {
                 self.ends(ends).into_iter().flatten().chain([x]).collect()

@@ -155,7 +155,12 @@ fn the_message_of_the_store_is_shown_without_credentials() {
 fn a_ca_bundle_is_trusted_and_a_bad_one_is_named() {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
-    let tls = ServerConfig::builder().with_no_client_auth();
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    let tls = ServerConfig::builder_with_provider(provider.into());
+    let tls = tls
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     let tls = tls.with_single_cert(vec![made.cert.der().clone()], key.into());
     let (estate, store) = (fresh("a: T"), Canned::refusing(Some(tls.unwrap())));
     // The refusal quotes a token, but not one that these commands use.

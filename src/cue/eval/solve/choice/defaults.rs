@@ -29,7 +29,7 @@ impl Decision {
 }
 
 /// The decisions that lead to a survivor, the last first.
-pub(super) type Way = SmallVec<[Decision; 2]>;
+pub(super) type Way = SmallVec<Decision, 2>;
 
 /// Returns true if `way` takes all the marked picks of `other`.
 fn covers(way: &[Decision], other: &[Decision]) -> bool {
@@ -44,7 +44,7 @@ fn covers(way: &[Decision], other: &[Decision]) -> bool {
 }
 
 /// Adds more ways to the same survivor. A way adds nothing if another covers it.
-pub(super) fn add_ways(ways: &mut SmallVec<[Way; 1]>, more: SmallVec<[Way; 1]>) {
+pub(super) fn add_ways(ways: &mut SmallVec<Way, 1>, more: SmallVec<Way, 1>) {
     for way in more {
         if !ways.iter().any(|known| covers(known, &way)) {
             ways.retain(|known| !covers(&way, known));

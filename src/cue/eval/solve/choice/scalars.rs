@@ -20,7 +20,7 @@ struct Candidate {
     marks: u64,
 }
 
-type Candidates = SmallVec<[Candidate; 4]>;
+type Candidates = SmallVec<Candidate, 4>;
 
 /// With more choices than this, defaults that disagree are an error at once. Their trials would
 /// take quadratic time.
@@ -60,7 +60,7 @@ impl Evaluator {
         } else {
             atom
         };
-        let mut candidates: Candidates = smallvec::smallvec![Candidate { value, marks: 0 }];
+        let mut candidates: Candidates = SmallVec::from([Candidate { value, marks: 0 }]);
         let mut has_defaults = false;
         let mut seen = Seen::default();
         let mut distinct = 0;
@@ -93,7 +93,7 @@ impl Evaluator {
         let live = candidates
             .iter()
             .fold(0, |live, candidate| live | candidate.marks);
-        let mut survivors: SmallVec<[(Val, bool); 4]> = candidates
+        let mut survivors: SmallVec<(Val, bool), 4> = candidates
             .iter()
             .map(|candidate| (candidate.value, live != 0 && candidate.marks == live))
             .collect();
@@ -116,7 +116,7 @@ impl Evaluator {
         &mut self,
         choice: &Choice,
         may_evaluate: bool,
-    ) -> Option<SmallVec<[(Val, bool); 8]>> {
+    ) -> Option<SmallVec<(Val, bool), 8>> {
         let mut all = SmallVec::new();
         for index in 0..self.alternative_count(choice) {
             let (alternative, is_marked) = self.alternative(choice, index);

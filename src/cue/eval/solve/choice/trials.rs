@@ -27,7 +27,7 @@ const MAX_ORDERED: usize = 16;
 pub(super) struct Survivor {
     pub(super) trial: VId,
     /// The sets of decisions that lead to this value.
-    pub(super) ways: SmallVec<[Way; 1]>,
+    pub(super) ways: SmallVec<Way, 1>,
 }
 
 /// An alternative that has failed.
@@ -166,7 +166,7 @@ impl Evaluator {
         if let Some(known) = work.trials.get(index).filter(|known| known.is_some()) {
             return *known;
         }
-        let mut picks: SmallVec<[(Key, u32); 4]> = SmallVec::from_slice(&work.picks);
+        let mut picks: SmallVec<(Key, u32), 4> = SmallVec::from(&work.picks[..]);
         picks.extend(
             self.first_open_choice(from)
                 .map(|choice| (choice.key, index as u32)),
@@ -210,7 +210,7 @@ impl Evaluator {
         if is_complete {
             return vec![Survivor {
                 trial,
-                ways: smallvec::smallvec![Way::new()],
+                ways: SmallVec::from([Way::new()]),
             }];
         }
 

@@ -67,7 +67,7 @@ impl Evaluator {
             }
         }
 
-        let mut path = SmallVec::<[Label; 8]>::new();
+        let mut path = SmallVec::<Label, 8>::new();
         let mut above = v;
         while self.vertices[above].role == Role::Field {
             path.push(self.label(above));
@@ -102,7 +102,7 @@ impl Evaluator {
     /// The path has its last label first.
     fn declared_at(&self, x: XId, path: &[Label]) -> Vec<(Label, XId)> {
         let mut found = Vec::new();
-        let mut left: SmallVec<[_; 4]> = smallvec::smallvec![(x, path)];
+        let mut left: SmallVec<_, 4> = SmallVec::from([(x, path)]);
         while let Some((x, path)) = left.pop() {
             for decl in self.decls_of(x) {
                 match (decl, path) {
@@ -184,7 +184,7 @@ impl Evaluator {
     /// then round by round.
     fn way_to(&self, literal: &Literal) -> impl Ord + use<> {
         let mut references = 0;
-        let mut way = SmallVec::<[_; 8]>::new();
+        let mut way = SmallVec::<_, 8>::new();
         for place in self.frames.turns(literal.info.place) {
             references += u32::from(matches!(place.turn, Turn::Copy(..)));
             way.push(match place.turn {

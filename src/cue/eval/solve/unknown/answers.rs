@@ -152,9 +152,9 @@ impl Evaluator {
 
 impl UnknownValues<'_> {
     /// Returns the address of a vertex, and those of the values that it is a copy of.
-    pub(super) fn standings(&mut self, v: VId) -> SmallVec<[Standing; 2]> {
+    pub(super) fn standings(&mut self, v: VId) -> SmallVec<Standing, 2> {
         let mut found = SmallVec::new();
-        let mut labels: SmallVec<[Label; 8]> = SmallVec::new();
+        let mut labels: SmallVec<Label, 8> = SmallVec::new();
         let mut next = Some(v);
         while let Some(at) = next {
             let copied = self.ev.vertices[at]
@@ -305,7 +305,7 @@ impl View<'_> {
     }
 
     /// Returns the nodes that a vertex is in, each with the attribute that leads to the vertex.
-    pub(super) fn enclosing_nodes(&self, v: VId) -> SmallVec<[NodeNote; 2]> {
+    pub(super) fn enclosing_nodes(&self, v: VId) -> SmallVec<NodeNote, 2> {
         let mut found = SmallVec::new();
         let (mut next, mut attribute) = (Some(v), Label::NONE);
         while let Some(at) = next {

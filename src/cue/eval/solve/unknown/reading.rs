@@ -172,7 +172,7 @@ impl UnknownValues<'_> {
         &mut self,
         v: VId,
         own: Option<AddressId>,
-    ) -> SmallVec<[NodeNote; 2]> {
+    ) -> SmallVec<NodeNote, 2> {
         let mut nodes = self.ev.view().enclosing_nodes(v);
         nodes.retain(|node| Some(node.address) != own && self.waits_for_answer(*node));
         nodes

@@ -6,6 +6,7 @@ use crate::error::Error;
 use md5::{Digest, Md5};
 use pravo_bucket::{Bucket, Change};
 use pravo_model::Diagnostic;
+use pravo_model::hash::hex;
 use pravo_spec::terraform::Tfstate;
 use pravo_store::{Object, ObjectStore, Version};
 use std::sync::Arc;
@@ -124,5 +125,5 @@ impl<'a> DigestItem<'a> {
 }
 
 fn md5_of(bytes: &[u8]) -> String {
-    format!("{:x}", Md5::digest(bytes))
+    hex(&Md5::digest(bytes))
 }
