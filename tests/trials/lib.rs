@@ -1,7 +1,9 @@
-//! Sets the size of the tests that try many seeds or steps.
+//! Sets the size of the tests that try many seeds or steps, and finds the programs that they start.
 //!
 //! Without `PRAVO_TEST_TIMES` each of them runs a small sample. With 1 it has its full size, as in
 //! CI, and a higher number multiplies its rounds.
+
+use std::path::PathBuf;
 
 /// A sample takes one step of so many.
 const STRIDE: usize = 5;
@@ -29,4 +31,15 @@ fn times() -> Option<u32> {
     let text = std::env::var("PRAVO_TEST_TIMES").ok()?;
     let times = text.parse().ok().filter(|times| *times > 0);
     Some(times.expect("PRAVO_TEST_TIMES is a number above 0"))
+}
+
+/// Returns the path of an example, which plain `cargo test` builds in a directory above the test.
+///
+/// # Panics
+/// Panics if it is not built.
+pub fn example(name: &str) -> PathBuf {
+    let test = std::env::current_exe().expect("a test has a path");
+    let mut places = test.ancestors().map(|it| it.join("examples").join(name));
+    let found = places.find(|it| it.is_file());
+    found.unwrap_or_else(|| panic!("run plain `cargo test`, which builds the example {name}"))
 }

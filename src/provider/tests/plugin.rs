@@ -17,16 +17,7 @@ const KIND: &str = "fake_thing";
 
 /// The fake plugin, which plain `cargo test` builds beside the tests.
 fn fake() -> Located {
-    let own = std::env::current_exe().expect("a test has a path");
-    let directory = own.parent().and_then(|deps| deps.parent());
-    let path = directory
-        .expect("a test lies in deps")
-        .join("examples/test-provider");
-    assert!(
-        path.exists(),
-        "run plain `cargo test`, which builds {}",
-        path.display()
-    );
+    let path = pravo_trials::example("test-provider");
     Located::new(
         &Source::parse("example.com/test/fake").expect("it is a source"),
         Origin::DevOverrides,

@@ -34,12 +34,7 @@ enum End {
 }
 
 fn plugin() -> Located {
-    let own = std::env::current_exe().unwrap();
-    let path = own
-        .ancestors()
-        .nth(2)
-        .unwrap()
-        .join("examples/test-provider");
+    let path = pravo_trials::example("test-provider");
     let source = Source::parse("example.com/test/fake").unwrap();
     Located::new(&source, Origin::DevOverrides, String::new(), path)
 }

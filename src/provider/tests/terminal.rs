@@ -42,13 +42,11 @@ fn in_a_terminal(test: &str) -> (Child, File) {
 }
 
 async fn start(terminal: bool) -> Result<Client, String> {
-    let own = std::env::current_exe().unwrap();
-    let directory = own.parent().and_then(|deps| deps.parent()).unwrap();
     let located = Located::new(
         &Source::parse("example.com/test/fake").unwrap(),
         Origin::DevOverrides,
         String::new(),
-        directory.join("examples/test-provider"),
+        pravo_trials::example("test-provider"),
     );
     let mut env: Vec<(OsString, OsString)> = std::env::vars_os().collect();
     env.push(("TEST_START".into(), "asks".into()));

@@ -25,15 +25,7 @@ impl ClockAndRng for Standing {
 }
 
 fn contender() -> PathBuf {
-    let own = std::env::current_exe().unwrap();
-    let target = own.parent().and_then(Path::parent).unwrap();
-    let path = target.join("examples/contender");
-    assert!(
-        path.exists(),
-        "{} is missing; run plain `cargo test`",
-        path.display()
-    );
-    path
+    pravo_trials::example("contender")
 }
 
 fn address(text: &str) -> Address {

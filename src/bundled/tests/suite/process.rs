@@ -23,18 +23,7 @@ const MAX_MESSAGE: usize = 256 << 20;
 
 /// Returns the program, which `cargo test` builds beside the tests.
 pub(crate) fn program() -> PathBuf {
-    let tests = std::env::current_exe().expect("a test knows its program");
-    let built = tests
-        .parent()
-        .and_then(Path::parent)
-        .expect("a target directory");
-    let program = built.join("examples/bundled-plugin");
-    assert!(
-        program.exists(),
-        "run plain `cargo test`, which builds {}",
-        program.display()
-    );
-    program
+    pravo_trials::example("bundled-plugin")
 }
 
 /// A start of the program with the environment of a host and nothing else.
