@@ -5,6 +5,9 @@
 //! ([`BranchComparison`]). With `-skip-unmerged` it is all but the work of other branches
 //! ([`Branch::of_merged_work`]). Both ask the one function in `branch/owner.rs`.
 //!
+//! A plan of main also ends the notes of merged branches (`branch/settle.rs`). Without the flag, it
+//! is only kept from undoing the others (`branch/undone.rs`).
+//!
 //! Read next: `branch/comparison.rs` collects the evidence, and `planner/plan_run/branch.rs`
 //! selects the nodes of the plan.
 
@@ -14,25 +17,35 @@ mod comparison;
 mod edits;
 mod files;
 mod foreign;
+mod log;
 mod merged;
+mod outputs;
 mod owner;
+mod records;
+mod settle;
+mod undone;
+mod warnings;
 mod writers;
 
+pub use advice::closed_flag;
 pub use commit_config::{CommitConfig, ConfigRole, OutsideValues};
 pub use comparison::Recorded;
 pub use edits::{BranchComparison, BranchOrigin};
 pub use files::ChangedFiles;
 pub use merged::MainCheckout;
+pub use records::ComparedRecords;
+pub use undone::refuse_undoing_branches;
 
 pub(crate) use commit_config::BaseConfig;
-pub(crate) use comparison::LOG_LIMIT_OF_BRANCH;
 pub(crate) use edits::EditScope;
-pub(crate) use foreign::{Foreign, Item};
+pub(crate) use foreign::{Cause, Foreign, Item};
+pub(crate) use log::LOG_LIMIT_OF_BRANCH;
 pub(crate) use merged::MergedScope;
 
+use crate::graph::TakenBack;
 use crate::run::RunError;
 use pravo_model::policy::PolicyChange;
-use pravo_model::{Address, Spelling};
+use pravo_model::{Address, Spelling, Time};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
@@ -49,6 +62,8 @@ pub struct Branch {
     foreign_values: BTreeMap<Item, Foreign>,
     /// The nodes whose last writes can't be taken back by an apply.
     undo_steps: BTreeMap<Address, foreign::Undo>,
+    /// The time of the oldest write that each other branch has in the state, by its name.
+    first_writes: BTreeMap<String, Time>,
     /// The outputs that the plan sets or removes, whatever else it changes.
     pub(crate) outputs: BTreeSet<String>,
 }
@@ -96,6 +111,14 @@ impl Branch {
     /// Returns true for a data source that may read files of the checkout.
     pub(crate) fn may_read_files(&self, node: &Address) -> bool {
         self.own.nodes.get(node).is_some_and(|it| it.may_read_files)
+    }
+
+    /// Returns the moves and imports of closed branches, which the plan takes back.
+    pub(crate) fn taken_back(&self) -> Arc<TakenBack> {
+        match &self.scope {
+            Scope::Edits(_) => Arc::default(),
+            Scope::Merged(scope) => Arc::clone(&scope.taken_back),
+        }
     }
 
     /// Returns the flag that has asked for this part.

@@ -19,6 +19,9 @@ pub struct Findings {
     pub take_over: Option<PendingTakeOver>,
     /// The part that `-base` or `-skip-unmerged` selects, if the plan has one of them.
     pub branch: Option<Branch>,
+    /// For a plan without those flags, the part that `-skip-unmerged` would select, if branches
+    /// have written the state. The plan is not limited to it, but must not undo the rest unasked.
+    pub open_branches: Option<Branch>,
     /// The effects of the commits since the last finished job, if there may be any.
     pub skipped: Option<Arc<SkippedEffects>>,
     /// For the apply of a saved plan: the values that decide which nodes exist. The records stand

@@ -24,6 +24,7 @@ pub use applied::applied_records;
 pub use schemas::PluginInfo;
 pub(crate) use schemas::{SchemaRegistry, TypedSchema};
 pub use skipped::{HistoryGap, SkippedEffects};
+pub(crate) use undeclared::{OtherCommits, TakenBack};
 
 use crate::run::RunError;
 use ephemerals::Ephemerals;
@@ -102,6 +103,7 @@ pub(crate) struct ResourceGraph {
     pub(crate) undeclared: Arc<Undeclared>,
     /// The effects of the commits that this job may have skipped.
     pub(crate) skipped: Option<Arc<SkippedEffects>>,
+    taken_back: Arc<TakenBack>,
     /// The nodes that the root's conditions read, if it has any.
     checked: Option<Vec<Address>>,
 }
@@ -116,7 +118,7 @@ impl ResourceGraph {
         spec: &mut dyn Specified,
         installed: BTreeMap<String, PluginInfo>,
         records: &Records,
-        skipped: Option<Arc<SkippedEffects>>,
+        other_commits: OtherCommits,
     ) -> Result<Self, RunError> {
         let schemas = SchemaRegistry::new(&installed);
         let secrets = spec.open_secrets()?;
@@ -138,9 +140,14 @@ impl ResourceGraph {
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
         let undeclared = Arc::clone(&declared.undeclared);
+        let OtherCommits {
+            skipped,
+            taken_back,
+        } = other_commits;
         let rules = undeclared::UndeclaredRules {
             own: &undeclared,
             skipped: skipped.as_deref(),
+            taken_back: &taken_back,
         };
         let moved_elsewhere = rules.add_former_addresses(records, &graph, &mut nodes);
         rules.add_skipped_protections(&graph, &mut nodes);
@@ -186,6 +193,7 @@ impl ResourceGraph {
             conventions,
             undeclared,
             skipped,
+            taken_back,
         })
     }
 
@@ -195,7 +203,11 @@ impl ResourceGraph {
         spec: &mut dyn Specified,
         records: &Records,
     ) -> Result<Self, RunError> {
-        Self::new(spec, self.installed.clone(), records, self.skipped.clone())
+        let other_commits = OtherCommits {
+            skipped: self.skipped.clone(),
+            taken_back: Arc::clone(&self.taken_back),
+        };
+        Self::new(spec, self.installed.clone(), records, other_commits)
     }
 
     /// Like [`ResourceGraph::new`], but first decides the open containers with the `planned`
@@ -205,14 +217,14 @@ impl ResourceGraph {
         installed: BTreeMap<String, PluginInfo>,
         records: &Records,
         planned: &BTreeMap<Address, DecidingValue>,
-        skipped: Option<Arc<SkippedEffects>>,
+        other_commits: OtherCommits,
     ) -> Result<Self, RunError> {
         let has_answers = spec.declarations().open.iter().any(OpenContainer::waits);
         if has_answers {
             undecided::decide_by_records(spec, planned, records, &SchemaRegistry::new(&installed))?;
         }
 
-        let graph = Self::new(spec, installed, records, skipped)?;
+        let graph = Self::new(spec, installed, records, other_commits)?;
         Ok(Self {
             has_answers,
             unread_protection: spec.unread_protection(),

@@ -92,7 +92,13 @@ impl<'a> Replay<'a> {
         // A loop may read a resource that this very commit moves, and may hold further moves.
         let records = self.moved_records(parents, &SkippedText::declared_by(spec.as_mut()));
         let planned = &BTreeMap::new();
-        let graph = ResourceGraph::without_rounds(&mut *spec, installed, &records, planned, None)?;
+        let graph = ResourceGraph::without_rounds(
+            &mut *spec,
+            installed,
+            &records,
+            planned,
+            Default::default(),
+        )?;
 
         let mut text = SkippedText::declared_by(spec.as_mut());
         let records = self.moved_records(parents, &text);

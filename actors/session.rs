@@ -18,7 +18,7 @@ use crate::evaluator::state::EvalState;
 use crate::findings::Findings;
 use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
-use crate::graph::{PluginInfo, ResourceGraph, SkippedEffects};
+use crate::graph::{OtherCommits, PluginInfo, ResourceGraph, SkippedEffects};
 use crate::loaded::LoadedState;
 use crate::named_files::NamedFiles;
 use crate::node::context::NodeContext;
@@ -214,6 +214,11 @@ impl Session {
         self.findings.skipped.as_deref()
     }
 
+    /// Returns the work of unmerged branches, if the plan has neither flag to leave that alone.
+    pub fn open_branches(&self) -> Option<&Branch> {
+        self.findings.open_branches.as_ref()
+    }
+
     /// Returns the part that `-base` or `-skip-unmerged` selects, if the plan has one of them.
     pub fn branch(&self) -> Option<&Branch> {
         self.findings.branch.as_ref()
@@ -315,18 +320,22 @@ fn build_graph(inputs: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
     let spec = inputs.specification.as_mut();
     let installed = inputs.installed.clone();
     let records = &inputs.loaded.records;
-    let skipped = inputs.findings.skipped.clone();
+    let branch = inputs.findings.branch.as_ref();
+    let others = OtherCommits {
+        skipped: inputs.findings.skipped.clone(),
+        taken_back: branch.map(Branch::taken_back).unwrap_or_default(),
+    };
 
     // A plan finds out round by round which nodes exist. A saved plan brings the values that
     // decided that, and a destroy or a refresh goes by the records.
     let goes_by_records = inputs.options.drift_limit.is_some()
         || matches!(inputs.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly);
     match &inputs.findings.deciding_values {
-        Some(values) => ResourceGraph::without_rounds(spec, installed, records, values, skipped),
+        Some(values) => ResourceGraph::without_rounds(spec, installed, records, values, others),
         None if goes_by_records => {
-            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
+            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), others)
         }
-        None => ResourceGraph::new(spec, installed, records, skipped),
+        None => ResourceGraph::new(spec, installed, records, others),
     }
 }
 

@@ -211,7 +211,7 @@ impl<'a> JobOrder<'a> {
             // A hotfix from a laptop has no number. If it erased 42, a late job 41 would run again.
             sequence: own.or_else(|| old.sequence.clone()),
             finished: Some(old.last_finished().unwrap_or_else(before_first)),
-            attempts: old.attempts.clone(),
+            ..old.clone()
         }
     }
 

@@ -1,20 +1,20 @@
-//! Words the warnings and errors about the work of others, and says how to take it back.
+//! Words the errors about the work of others, and says how to take it back.
 //!
 //! Each command that is advised here names the work of one branch, so it undoes no other.
 
-use super::comparison::LOG_LIMIT_OF_MAIN;
-use super::foreign::{Author, Cause, Foreign, Item, Undo};
+use super::foreign::{Author, Foreign, Item, Undo};
 use super::{Branch, EditScope, Scope};
 use crate::codes;
 use crate::run::RunError;
 use crate::trunk::job_order_error;
 use pravo_model::diagnostic::shell_word;
-use pravo_model::transaction::short_hash;
+use pravo_model::text::one_line;
 use pravo_model::{Address, Diagnostic, Mode};
+use pravo_plan::some_of;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of items that a sentence names.
-const MAX_NAMED: usize = 10;
+pub(super) const MAX_NAMED: usize = 10;
 
 /// The maximum number of items that an advised command names.
 const MAX_TARGETS: usize = 50;
@@ -23,97 +23,6 @@ const MAX_TARGETS: usize = 50;
 type Groups<'a> = BTreeMap<&'a Foreign, Vec<Item>>;
 
 impl Branch {
-    /// Returns the warnings about all that a plan leaves alone, of which these are the nodes.
-    pub(crate) fn warnings(&self, nodes: &BTreeMap<Address, Foreign>) -> Vec<String> {
-        let scope = match &self.scope {
-            Scope::Edits(scope) => return self.warnings_of_edits(scope, nodes),
-            Scope::Merged(scope) => scope,
-        };
-
-        let mut groups = groups_of(nodes.iter());
-        for (item, foreign) in &self.foreign_values {
-            groups.entry(foreign).or_default().push(item.clone());
-        }
-        let warnings = groups.iter().map(|(it, items)| self.warning(it, items));
-        let mut warnings = Vec::from_iter(warnings);
-
-        if !scope.beyond_log.is_empty() {
-            warnings.push(format!(
-                "taken for work of this checkout, because none of the last {LOG_LIMIT_OF_MAIN} \
-                 transactions has changed or removed them: {}",
-                self.list(&scope.beyond_log)
-            ));
-        }
-        warnings
-    }
-
-    fn warnings_of_edits(
-        &self,
-        scope: &EditScope,
-        nodes: &BTreeMap<Address, Foreign>,
-    ) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if !nodes.is_empty() {
-            warnings.push(format!(
-                "left as they are, because others have changed them and this branch has not: {}",
-                self.spelling.few(nodes.keys(), MAX_NAMED)
-            ));
-        }
-        if !scope.unread.is_empty() {
-            warnings.push(format!(
-                "not read again, although this branch may change their built or linked files, \
-                 because others may have changed those too: {}; a plan of main finds such a \
-                 change after the merge",
-                self.spelling.few(&scope.unread, MAX_NAMED)
-            ));
-        }
-        warnings
-    }
-
-    fn warning(&self, foreign: &Foreign, items: &[Item]) -> String {
-        let (author, names) = (&foreign.author, self.list(items));
-        match foreign.cause {
-            Cause::Written => format!(
-                "left as they are, because {author} has changed them and is not merged: {names}; \
-                 if it was closed, take them back with {}",
-                self.take_back(items)
-            ),
-            Cause::Unclear => format!(
-                "left as they are, because {author} has changed them, and pravo can't tell if it \
-                 is merged: {names}; if it was merged or closed, apply this checkout to them with \
-                 {}{}",
-                self.take_back(items),
-                self.doubt_of_history(author)
-            ),
-            Cause::Waits => format!(
-                "not planned, because they would change the work of other branches, or need what \
-                 those have removed: {names}; apply again once that work is merged or taken back"
-            ),
-            Cause::Follows => {
-                format!("not checked, because they belong with the work of other branches: {names}")
-            }
-        }
-    }
-
-    fn doubt_of_history(&self, author: &Author) -> String {
-        match (&self.scope, author) {
-            (Scope::Merged(scope), _) if scope.is_shallow => {
-                "; this clone is shallow, so fetch the whole history first".to_owned()
-            }
-            (_, Author::Branch(_, Some(base))) => format!(
-                "; but it is stacked on commit {}, so wait until that branch is merged or closed too",
-                short_hash(base)
-            ),
-            _ => String::new(),
-        }
-    }
-
-    /// Returns the outputs and policies that a plan with `-skip-unmerged` leaves alone.
-    pub(crate) fn values_left_alone(&self) -> impl Iterator<Item = &Foreign> {
-        let is_main = matches!(self.scope, Scope::Merged(_));
-        self.foreign_values.values().filter(move |_| is_main)
-    }
-
     /// Returns the error for nodes that the plan needs, and that others have changed.
     pub(crate) fn conflict<'a>(
         &self,
@@ -170,13 +79,20 @@ impl Branch {
         let advised = groups
             .iter()
             .filter(|(_, items)| !items.iter().all(is_data));
-        for (foreign, items) in advised.take(MAX_NAMED) {
-            let condition = match &foreign.author {
+        let mut by_author = BTreeMap::<_, Vec<_>>::new();
+        for (foreign, items) in advised {
+            by_author
+                .entry(&foreign.author)
+                .or_default()
+                .extend_from_slice(items);
+        }
+        for (author, items) in by_author.into_iter().take(MAX_NAMED) {
+            let condition = match author {
                 author @ Author::Branch(..) => format!("if {author} was closed"),
                 author @ Author::Commit(_) => format!("if the work of {author} is not to stay"),
                 Author::Unknown => "if the change that the state has is not to stay".to_owned(),
             };
-            let command = self.take_back(items);
+            let command = self.take_back(author, &items);
             error.add_help(format!("{condition}, take it back{place} with {command}"));
         }
         job_order_error(error, codes::NEEDS_REBASE)
@@ -184,18 +100,31 @@ impl Branch {
 
     /// Returns the error for a resource that differs from its record either by an edit of this
     /// branch or by the work of others.
-    pub(crate) fn unclear_value(&self, node: &Address, value: &str, foreign: &Foreign) -> RunError {
+    pub(crate) fn unclear_value(
+        &self,
+        scope: &EditScope,
+        node: &Address,
+        value: &str,
+        foreign: &Foreign,
+    ) -> RunError {
         let summary = format!(
-            "{} differs from its record, and uses {value}, which git does not have; pravo can't \
+            "{} differs from its record, and may use {value}, which git does not have; pravo can't \
              tell if this branch has changed that, or if the difference comes from {}",
             self.spelling.of(node),
-            foreign.author
+            match foreign.author {
+                Author::Unknown if !scope.is_current => "its base".to_owned(),
+                ref author => author.to_string(),
+            }
         );
-        let help = format!(
-            "if no open pull request has changed it, run {} on the base; to give it a new value, \
-             merge this branch without an apply first",
-            self.take_back(&[Item::Node(node.clone())])
-        );
+        let help = if scope.is_current {
+            format!(
+                "if no open pull request has changed it, run {} on the base; to give it a new \
+                 value, merge this branch without an apply first",
+                self.take_back(&foreign.author, &[Item::Node(node.clone())])
+            )
+        } else {
+            format!("rebase this branch on {}", scope.reference)
+        };
         job_order_error(
             Diagnostic::error(summary).with_help(help),
             codes::NEEDS_REBASE,
@@ -234,41 +163,29 @@ impl Branch {
         ))
     }
 
-    /// Returns the commands that give some items the configuration of the main branch.
-    fn take_back(&self, items: &[Item]) -> String {
-        let mut commands = Vec::new();
-        let mut targets = BTreeSet::from_iter(items.iter().cloned());
-        let item = |node: &Address| Item::Node(node.clone());
-        for (node, undo) in &self.undo_steps {
-            if !undo.nodes(node).any(|it| targets.contains(&item(it))) {
-                continue;
-            }
-
-            commands.push(self.undo_command(node, undo));
-            if *undo != Undo::Import {
-                targets.remove(&item(node));
-            }
-            if let Undo::MoveTo(from) = undo {
-                targets.insert(item(from));
-            }
+    /// Returns the command that gives the work of an author the configuration of the main branch.
+    pub(super) fn take_back(&self, author: &Author, items: &[Item]) -> String {
+        let hints = &self.spelling.command_hints;
+        if let Some(branch) = author.branch() {
+            return hints.quote(&format!(
+                "apply -skip-unmerged {}",
+                closed_flag(&branch.name)
+            ));
         }
 
         let flag = self.spelling.syntax.selecting_flag();
+        let targets = BTreeSet::from_iter(items.iter().map(|it| self.spell(it)));
         let flags = targets.iter().take(MAX_TARGETS);
-        let flags = flags.map(|it| format!(" {flag}={}", shell_word(&self.spell(it))));
-        let apply = format!("apply -skip-unmerged{}", String::from_iter(flags));
-        if !targets.is_empty() {
-            commands.push(self.spelling.command_hints.quote(&apply));
-        }
+        let flags = flags.map(|it| format!(" {flag}={}", shell_word(it)));
 
-        let mut text = commands.join(" and then ");
+        let mut text = hints.quote(&format!("apply -skip-unmerged{}", String::from_iter(flags)));
         if targets.len() > MAX_TARGETS {
             text += &format!(", which names the first {MAX_TARGETS}");
         }
         text
     }
 
-    fn undo_command(&self, node: &Address, undo: &Undo) -> String {
+    pub(super) fn undo_command(&self, node: &Address, undo: &Undo) -> String {
         let node = self.spelling.argument(node);
         self.spelling.command_hints.quote(&match undo {
             Undo::MoveTo(from) => format!("state mv {node} {}", self.spelling.argument(from)),
@@ -277,21 +194,27 @@ impl Branch {
         })
     }
 
-    fn spell(&self, item: &Item) -> String {
+    pub(super) fn spell(&self, item: &Item) -> String {
         match item {
             Item::Node(address) => self.spelling.of(address),
-            Item::Output(name) => format!("output.{}", self.spelling.syntax.output_name(name)),
+            Item::Output(part) => {
+                format!("output.{}", self.spelling.syntax.output_name(&part.name))
+            }
             Item::Policy(address) => format!("policy.{address}"),
         }
     }
 
-    fn list(&self, items: &[Item]) -> String {
-        let named = Vec::from_iter(items.iter().take(MAX_NAMED).map(|it| self.spell(it)));
-        match items.len() - named.len() {
-            0 => named.join(", "),
-            more => format!("{} and {more} more", named.join(", ")),
-        }
+    /// Lists the first few items. The parts of one output count once.
+    pub(super) fn list(&self, items: &[Item]) -> String {
+        let mut names = Vec::from_iter(items.iter().map(|it| self.spell(it)));
+        names.dedup();
+        some_of(&names)
     }
+}
+
+/// Returns the flag that says that a branch has ended, as a shell takes it.
+pub fn closed_flag(name: &str) -> String {
+    format!("-closed={}", shell_word(&one_line(name)))
 }
 
 fn groups_of<'a>(nodes: impl Iterator<Item = (&'a Address, &'a Foreign)>) -> Groups<'a> {

@@ -1,14 +1,15 @@
 //! Evaluates every node of a specification with the recorded values of all others.
 
-use super::{ChangedFiles, Item};
+use super::{ChangedFiles, ComparedRecords, Item};
 use crate::evaluator::state::{ConfigMatch, EvalState, PlanInput, ProviderNow};
 use crate::graph::{GraphNode, PluginInfo, ResourceGraph};
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::branch::ConfigDigests;
 use pravo_model::policy::{Rule, Rules};
-use pravo_model::{Address, Data, Mode, Name, Output, Record, Spelling, Time, json};
+use pravo_model::{Address, Data, Mode, Name, Record, Spelling, Time, json};
 use pravo_plan::OutputValue;
+use pravo_plan::outputs::parts::{OutputPart, value_at};
 use pravo_spec::Specified;
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,8 +19,10 @@ use std::sync::Arc;
 #[derive(Default)]
 pub struct CommitConfig {
     pub(super) nodes: BTreeMap<Address, NodeSummary>,
-    /// The value of each output, unless it has errors.
-    pub(super) outputs: BTreeMap<String, Option<OutputValue>>,
+    /// The value of each output, which is unknown if it has errors.
+    pub(super) outputs: BTreeMap<String, OutputValue>,
+    /// In a base, the names of all outside values, if the branch may have edited them.
+    pub(super) outside_values: Option<String>,
     pub(super) rules: Rules,
     /// The addresses of the records that it has yet to move, by those of their nodes.
     pub(super) moves: BTreeMap<Address, Address>,
@@ -55,6 +58,8 @@ pub(super) struct NodeSummary {
     /// A digest of all that the text says about it.
     pub(super) digest: String,
     pub(super) digests: ConfigDigests,
+    /// The digest of its arguments in its next record.
+    pub(super) next_arguments: String,
     pub(super) has_unknowns: bool,
     pub(super) against_record: ConfigMatch,
     pub(super) has_other_version: bool,
@@ -92,14 +97,19 @@ impl CommitConfig {
     pub fn read(
         mut specification: Box<dyn Specified>,
         installed: BTreeMap<String, PluginInfo>,
-        records: &Records,
+        compared: &ComparedRecords,
         files: &ChangedFiles,
         role: ConfigRole<'_>,
         now: Time,
     ) -> Result<Self, RunError> {
-        let spec = specification.as_mut();
-        let graph =
-            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), None)?;
+        let (spec, records) = (specification.as_mut(), &compared.upgraded);
+        let graph = ResourceGraph::without_rounds(
+            spec,
+            installed,
+            records,
+            &BTreeMap::new(),
+            Default::default(),
+        )?;
         let graph = Arc::new(graph);
 
         // For `-base`, a move is an edit like any other.
@@ -118,7 +128,9 @@ impl CommitConfig {
         let mut nodes = BTreeMap::new();
         for &index in &graph.sorted {
             let node = &graph.nodes[index];
-            let record = records.get(&node.decl.address).map(|it| &it.value);
+            let address = &node.decl.address;
+            let record = compared.stored.get(moves.get(address).unwrap_or(address));
+            let record = record.map(|it| &it.value);
             let summary = NodeSummary::new(&mut state, index, node, record, files, role);
             nodes.insert(node.decl.address.clone(), summary);
         }
@@ -128,10 +140,20 @@ impl CommitConfig {
         let names = new.flat_map(|it| it.extras.from.iter().chain([&it.address]));
         let unrecorded_names = names.cloned().collect();
 
+        let unknown = || OutputValue {
+            value: Data::Unknown,
+            sensitive: false,
+            kind: None,
+        };
         let outputs = state.outputs(&BTreeMap::new()).into_iter();
+        let outputs = outputs.map(|(name, value)| (name, value.unwrap_or_else(|_| unknown())));
         Ok(Self {
             nodes,
-            outputs: outputs.map(|(name, value)| (name, value.ok())).collect(),
+            outputs: outputs.collect(),
+            outside_values: match role {
+                ConfigRole::Base(outside) if files.may_edit_values => outside.names(),
+                _ => None,
+            },
             rules: graph.rules.clone(),
             moves,
             unrecorded_names,
@@ -150,21 +172,14 @@ impl CommitConfig {
         let digest = match item {
             Item::Node(address) => return Some(self.nodes.get(address)?.digests.clone()),
             Item::Policy(address) => digest_of_rule(self.rules.get(address)?),
-            Item::Output(name) => match self.known_output(name) {
-                Some(output) => digest_of_output(name, &output),
-                None => {
-                    let unknown = format!("{:?}", self.outputs.get(name)?);
-                    ConfigDigests::digest(&unknown.into())
-                }
-            },
+            Item::Output(part) => digest_of_part(part, self.outputs.get(&part.name)?)?,
         };
         Some(ConfigDigests::only(digest))
     }
 
-    /// Returns an output without its type, if its value is known.
-    pub(super) fn known_output(&self, name: &str) -> Option<Output> {
-        let output = self.outputs.get(name)?.as_ref()?;
-        Output::new(json::to_plain(&output.value).ok()?, output.sensitive).ok()
+    /// Returns its value for a part of an output.
+    pub(super) fn value_of(&self, part: &OutputPart) -> Option<&Data> {
+        value_at(self.outputs.get(&part.name).map(|it| &it.value), &part.keys)
     }
 
     /// Returns the configuration of a resource whose record has no digest.
@@ -206,13 +221,25 @@ impl CommitConfig {
         all
     }
 
+    /// Returns these addresses, and those of all nodes that they depend on.
+    pub(super) fn with_dependencies(&self, addresses: Vec<&Address>) -> BTreeSet<Address> {
+        let mut all = BTreeSet::from_iter(addresses.into_iter().cloned());
+        if let Some(resources) = &self.graph {
+            let graph = &resources.graph;
+            let is_above = graph.needed(all.iter().filter_map(|it| graph.index(it)));
+            let above = (0..is_above.len()).filter(|index| is_above[*index]);
+            all.extend(above.map(|index| graph.address(index).clone()));
+        }
+        all
+    }
+
     /// Returns true if an item is one of these nodes, or an output that reads one.
     pub(super) fn is_among(&self, item: &Item, nodes: &BTreeSet<Address>) -> bool {
         match item {
             Item::Node(address) => nodes.contains(address),
-            Item::Output(name) => {
+            Item::Output(part) => {
                 let mut outputs = self.graph.iter().flat_map(|it| &it.outputs);
-                let output = outputs.find(|it| it.address.as_str() == name);
+                let output = outputs.find(|it| it.address.as_str() == part.name);
                 output.is_some_and(|it| it.dependencies.iter().any(|it| nodes.contains(it)))
             }
             Item::Policy(_) => false,
@@ -229,7 +256,7 @@ impl NodeSummary {
         files: &ChangedFiles,
         role: ConfigRole<'_>,
     ) -> Self {
-        let (decl, description) = (&node.decl, state.describe(index));
+        let (decl, description) = (&node.decl, state.describe(index, record));
         let paths = files.paths_in(&description.config);
         let is_data = decl.mode == Mode::Data;
 
@@ -258,6 +285,7 @@ impl NodeSummary {
             type_name: decl.resource_type.type_name.clone(),
             digest: description.digest,
             digests: description.digests,
+            next_arguments: description.next_arguments,
             has_unknowns: description.has_unknowns,
             against_record: description.against_record,
             has_other_version: description.has_other_version,
@@ -280,13 +308,25 @@ impl OutsideValues {
 
         let mut used = state.variables_of(node)?;
         used.retain(|name| self.variables.contains(name));
-        let names = Vec::from_iter(used.iter().map(|name| format!("var.{name}")));
-        (!names.is_empty()).then(|| names.join(", "))
+        list_variables(&used)
+    }
+
+    fn names(&self) -> Option<String> {
+        list_variables(&self.variables).or_else(|| self.of_any_node.clone())
     }
 }
 
-pub(super) fn digest_of_output(name: &str, output: &Output) -> String {
-    ConfigDigests::digest(&serde_json::json!([name, output.value, output.sensitive]))
+fn list_variables<'a>(names: impl IntoIterator<Item = &'a String>) -> Option<String> {
+    let names = Vec::from_iter(names.into_iter().map(|name| format!("var.{name}")));
+    (!names.is_empty()).then(|| names.join(", "))
+}
+
+/// Returns the digest of a part of an output, if it has that part.
+pub(super) fn digest_of_part(part: &OutputPart, output: &OutputValue) -> Option<String> {
+    let value = value_at(Some(&output.value), &part.keys)?;
+    let plain = json::to_plain(value).unwrap_or_else(|_| format!("{value:?}").into());
+    let facts = serde_json::json!([part.id(), json::canonical(plain), output.sensitive]);
+    Some(ConfigDigests::digest(&facts))
 }
 
 pub(super) fn digest_of_rule(rule: &Rule) -> String {

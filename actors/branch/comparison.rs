@@ -1,23 +1,20 @@
 //! Collects the evidence on each resource, output and policy that differs somewhere.
 
-use super::commit_config::{NodeSummary, after_moves, digest_of_output, digest_of_rule};
-use super::foreign::{Author, Foreign, Undo};
+use super::commit_config::{NodeSummary, after_moves, digest_of_part, digest_of_rule};
+use super::foreign::{Author, Cause, Foreign, Undo};
+use super::log::LogSearch;
 use super::owner::{Evidence, Owner, Position, Writer, owner};
-use super::writers::{History, LastWrite, search_log};
+use super::writers::{History, LastWrite};
 use super::{ChangedFiles, CommitConfig, Item};
 use crate::evaluator::state::ConfigMatch;
+use crate::planner::recorded_outputs;
 use crate::run::RunError;
 use pravo_model::branch::{ConfigDigests, MergeStatus};
 use pravo_model::policy::Policies;
-use pravo_model::{Address, Mode, Outputs, Record, TransactionId};
+use pravo_model::{Address, Data, Mode, NewestJobMark, Outputs, Record, Time, TransactionId};
+use pravo_plan::outputs::parts::{self, OutputPart};
 use pravo_store::{Records, State};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The number of transactions in which a plan with `-base` looks for a write that no record names.
-pub(crate) const LOG_LIMIT_OF_BRANCH: usize = 200;
-
-/// The same for `-skip-unmerged`, which runs less often, and would undo a write that it misses.
-pub(super) const LOG_LIMIT_OF_MAIN: usize = 1000;
 
 /// A state, with the parts of it that the plan starts from.
 #[derive(Clone, Copy)]
@@ -30,6 +27,8 @@ pub struct Recorded<'a> {
     pub outputs: &'a Outputs,
     /// Its policies.
     pub policies: &'a Policies,
+    /// Its mark of the newest job.
+    pub newest: &'a NewestJobMark,
 }
 
 /// The two texts of a comparison, which are the same one for `-skip-unmerged`.
@@ -45,7 +44,7 @@ pub(super) struct Texts<'a> {
 pub(super) struct Case {
     pub(super) evidence: Evidence,
     /// Its last write, if that is known.
-    write: Option<LastWrite>,
+    pub(super) write: Option<LastWrite>,
     author: Author,
     /// The configuration that the state has for it.
     pub(super) recorded: Option<ConfigDigests>,
@@ -74,10 +73,10 @@ impl Comparison {
             beyond_log: Vec::new(),
         };
         comparison.add_nodes(texts, &records);
-        comparison.add_outputs(texts, recorded.outputs);
+        comparison.add_outputs(texts, recorded.outputs)?;
         comparison.add_policies(texts, recorded.policies);
 
-        comparison.ask_log(texts, recorded.state).await?;
+        comparison.ask_log(texts, recorded).await?;
         comparison.find_writers(texts, history);
         comparison.follow_unmerged_edits(texts.base);
 
@@ -122,9 +121,24 @@ impl Comparison {
                 Undo::Forget => !is_declared && !is_moved_on,
                 Undo::Import => is_declared,
             };
-            (is_due && case.owner() != Owner::Nobody).then(|| (node.clone(), undo.clone()))
+            let is_lacked = case.owner() != Owner::Nobody || case.is_closed();
+            (is_due && is_lacked).then(|| (node.clone(), undo.clone()))
         };
         self.cases.iter().filter_map(step).collect()
+    }
+
+    /// Returns the time of the oldest write of each branch, by its name.
+    pub(super) fn first_writes(&self) -> BTreeMap<String, Time> {
+        let mut first = BTreeMap::<String, Time>::new();
+        let writes = self
+            .cases
+            .values()
+            .filter_map(|it| it.write.as_ref()?.branch.as_ref());
+        for (name, time) in writes.filter_map(|it| Some((&it.name.name, it.time?))) {
+            let earliest = first.entry(name.clone()).or_insert(time);
+            *earliest = time.min(*earliest);
+        }
+        first
     }
 
     /// Returns the commits of the writes that are the branch's only because they have its name.
@@ -178,7 +192,7 @@ impl Comparison {
             if case.is_data {
                 let write = LastWrite {
                     commit,
-                    branch: None,
+                    ..LastWrite::default()
                 };
                 case.evidence.writer = history.writer(&write, None, None);
             } else if commit.is_some_and(|it| it.dirty) {
@@ -193,6 +207,9 @@ impl Comparison {
             let record = records.get(address).map(|stored| &stored.value);
             let (was, is) = (texts.base.nodes.get(address), texts.own.nodes.get(address));
             let mut evidence = evidence_of_node(texts, was, is, record);
+            evidence.may_exist_by_value = texts.base.outside_values.is_some()
+                && was.is_some() != record.is_some()
+                && address.as_str().contains('[');
 
             // The branch means to move a record that is no longer there.
             let is_moved = |it: &NodeSummary| texts.own.would_take(address, &it.type_name);
@@ -218,22 +235,30 @@ impl Comparison {
         }
     }
 
-    fn add_outputs(&mut self, texts: Texts<'_>, recorded: &Outputs) {
+    /// Adds each part of an output on which the texts and the state do not agree.
+    fn add_outputs(&mut self, texts: Texts<'_>, recorded: &Outputs) -> Result<(), RunError> {
+        let recorded = recorded_outputs(Some(recorded))?;
         let declared = texts.base.outputs.keys().chain(texts.own.outputs.keys());
-        for name in BTreeSet::from_iter(declared.chain(recorded.0.keys())) {
-            let is_unknown = |config: &CommitConfig| {
-                config.outputs.contains_key(name) && config.known_output(name).is_none()
-            };
-            let is_edited = texts.base.outputs.get(name) != texts.own.outputs.get(name);
-            let digest = recorded.0.get(name).map(|it| digest_of_output(name, it));
-            self.add_value(
-                texts,
-                Item::Output(name.clone()),
-                digest,
-                is_edited,
-                is_unknown,
-            );
+
+        for name in BTreeSet::from_iter(declared.chain(recorded.keys())) {
+            let versions = [&texts.base.outputs, &texts.own.outputs, &recorded];
+            for keys in parts::differing(&versions.map(|it| it.get(name))) {
+                let part = OutputPart::new(name, &keys);
+                let digest = recorded.get(name).and_then(|it| digest_of_part(&part, it));
+                let item = Item::Output(part.clone());
+                let is_edited = texts.base.digests_of(&item) != texts.own.digests_of(&item);
+
+                // A value that this plan is going to write must not pass for that of the state.
+                let is_written = is_edited || texts.position == Position::Main;
+                let is_unknown = digest.is_some()
+                    && !is_written
+                    && !texts.own.value_of(&part).is_none_or(Data::is_wholly_known);
+                if !is_unknown {
+                    self.add_value(texts, item, digest, is_edited);
+                }
+            }
         }
+        Ok(())
     }
 
     fn add_policies(&mut self, texts: Texts<'_>, recorded: &Policies) {
@@ -242,28 +267,14 @@ impl Comparison {
             let is_edited = texts.base.rules.get(address) != texts.own.rules.get(address);
             let rule = recorded.get(address).and_then(|it| it.in_force());
             let digest = rule.as_ref().map(digest_of_rule);
-            self.add_value(
-                texts,
-                Item::Policy(address.clone()),
-                digest,
-                is_edited,
-                |_| false,
-            );
+            self.add_value(texts, Item::Policy(address.clone()), digest, is_edited);
         }
     }
 
     /// Adds an output or a policy, unless the texts and the state agree on it.
-    fn add_value(
-        &mut self,
-        texts: Texts<'_>,
-        item: Item,
-        digest: Option<String>,
-        is_edited: bool,
-        is_unknown: impl Fn(&CommitConfig) -> bool,
-    ) {
+    fn add_value(&mut self, texts: Texts<'_>, item: Item, digest: Option<String>, is_edited: bool) {
         let recorded = digest.map(ConfigDigests::only);
         let compare = |config: &CommitConfig| match config.digests_of(&item) {
-            _ if is_unknown(config) => ConfigMatch::Unknown,
             declared if declared == recorded => ConfigMatch::Same,
             _ => ConfigMatch::Differs,
         };
@@ -271,6 +282,7 @@ impl Comparison {
             is_edited,
             base: compare(texts.base),
             own: compare(texts.own),
+            may_exist_by_value: item.output().is_some() && texts.base.outside_values.is_some(),
             ..texts.blank_evidence()
         };
 
@@ -289,7 +301,7 @@ impl Comparison {
 
     /// Looks up the last write of each item that has no record to name it, if it matches neither
     /// text.
-    async fn ask_log(&mut self, texts: Texts<'_>, state: &State) -> Result<(), RunError> {
+    async fn ask_log(&mut self, texts: Texts<'_>, recorded: Recorded<'_>) -> Result<(), RunError> {
         let is_wanted = |case: &Case| {
             let Evidence { base, own, .. } = case.evidence;
             case.write.is_none() && base == ConfigMatch::Differs && own != ConfigMatch::Same
@@ -298,11 +310,10 @@ impl Comparison {
         let digest = |case: &Case| case.recorded.as_ref()?.arguments.clone();
         let wanted = wanted.map(|(item, case)| (item.clone(), digest(case)));
 
-        let limit = match texts.position {
-            Position::Main => LOG_LIMIT_OF_MAIN,
-            _ => LOG_LIMIT_OF_BRANCH,
-        };
-        let mut logged = search_log(state, wanted.collect(), limit).await?;
+        let settled = recorded.newest.settled.clone().unwrap_or_default();
+        let search = LogSearch::new(texts.base, &settled, wanted);
+        let is_main = texts.position == Position::Main;
+        let mut logged = search.run(recorded.state, is_main).await?;
         for (item, case) in self.cases.iter_mut().filter(|(_, case)| is_wanted(case)) {
             case.write = logged.found.remove(item);
             if case.write.is_none() && logged.is_cut_short {
@@ -336,7 +347,7 @@ impl Comparison {
 
         for author in BTreeSet::from_iter(unclear.map(|it| it.author.clone())) {
             let is_of_author =
-                |case: &Case, status| has_status(case, status) && case.author == author;
+                |case: &Case, status| has_status(case, status) && case.author.is_same(&author);
             let unmerged = self
                 .cases
                 .iter()
@@ -356,6 +367,11 @@ impl Comparison {
 impl Case {
     pub(super) fn owner(&self) -> Owner {
         owner(self.evidence)
+    }
+
+    /// Returns true if `-closed` names the branch that has written it last.
+    pub(super) fn is_closed(&self) -> bool {
+        self.evidence.writer == Writer::Closed
     }
 
     /// Returns true if its owner depends on the base having made the last write to its record.
@@ -385,7 +401,12 @@ impl Case {
 
     /// Describes it as the work of others.
     pub(super) fn foreign(&self) -> Foreign {
-        Foreign::written(self.author.clone(), self.owner() == Owner::Unclear)
+        let foreign = Foreign::written(self.author.clone(), false);
+        match self.owner() {
+            Owner::Unclear | Owner::Both => foreign.with_cause(Cause::Unclear),
+            Owner::Base => foreign.with_cause(Cause::OfBase),
+            _ => foreign,
+        }
     }
 }
 
@@ -400,6 +421,7 @@ impl Texts<'_> {
             own: ConfigMatch::Same,
             is_outdated: false,
             uses_outside_value: false,
+            may_exist_by_value: false,
             may_edit_values: self.files.may_edit_values,
         }
     }
@@ -418,15 +440,11 @@ fn evidence_of_node(
         None if record.is_some() => ConfigMatch::Differs,
         None => ConfigMatch::Same,
     };
-    let has_other_version = is.is_some_and(|it| it.has_other_version);
-    let is_upgraded = has_other_version && texts.files.has_edited_lock();
-    let is_outdated =
-        has_other_version && !is_upgraded || is.is_some_and(|it| it.names_outdated_file);
+    let is_outdated = is.is_some_and(|it| it.names_outdated_file);
 
     Evidence {
         is_edited: was.map(|it| &it.digest) != is.map(|it| &it.digest)
-            || is.is_some_and(|it| it.names_edited_file)
-            || is_upgraded,
+            || is.is_some_and(|it| it.names_edited_file),
         base: compare(was),
         own: compare(is),
         is_outdated: is_outdated && texts.position != Position::Main,

@@ -10,8 +10,9 @@ use crate::run::RunError;
 use crate::trunk::{Ancestry, is_later_push};
 use pravo_model::branch::{BranchEdits, BranchName, MergeStatus, PlannedEdit};
 use pravo_model::policy::PolicyChange;
-use pravo_model::{Address, Mode, Record};
-use pravo_plan::{Action, Change, Plan};
+use pravo_model::{Address, Data, Mode, Record};
+use pravo_plan::outputs::parts::OutputPart;
+use pravo_plan::{Action, Change, Plan, usage};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -60,6 +61,11 @@ pub(crate) struct EditScope {
     pub(super) proven: BTreeSet<Address>,
     /// The policies that it was the last to write, or whose changes its base has left undone.
     own_policies: BTreeSet<Address>,
+    /// The parts of outputs that it edits, takes back or finishes for its base.
+    pub(super) own_outputs: BTreeMap<Item, ()>,
+    /// The items that an outside value of the branch may add or remove, each with its recorded
+    /// digest. The base has the same value here, so only the state shows what it had.
+    by_value: BTreeMap<Item, Option<String>>,
 }
 
 impl BranchOrigin {
@@ -68,7 +74,9 @@ impl BranchOrigin {
         let commit = record.extras.commit.as_deref();
         let branch = record.branch_note().map(|it| &it.branch);
         commit.is_some_and(|it| self.commits.contains(it))
-            || branch.is_some() && branch == self.name.as_ref()
+            || branch
+                .zip(self.name.as_ref())
+                .is_some_and(|(it, own)| own.is_same_request(it))
     }
 }
 
@@ -81,6 +89,14 @@ impl EditScope {
     /// Returns the configuration that the base has for a resource, if its record has no digest.
     pub(crate) fn unrecorded(&self, address: &Address) -> Option<BaseConfig<'_>> {
         self.base.unrecorded(address)
+    }
+
+    /// Returns the largest part around one of an output that the base has no keys for. The branch
+    /// has then added all of that, and main compares it as a whole.
+    fn outermost_new(&self, part: OutputPart) -> OutputPart {
+        let mut around = (0..part.keys.len()).map(|count| part.around(count));
+        let new = around.find(|it| !matches!(self.base.value_of(it), Some(Data::Map(_))));
+        new.unwrap_or(part)
     }
 }
 
@@ -100,6 +116,7 @@ impl BranchComparison {
             base: origin.base.clone(),
             own_commits: origin.commits.clone(),
             name: origin.name.clone(),
+            closed: BTreeSet::new(),
             is_of_main: origin.is_current,
             ancestry,
         };
@@ -199,33 +216,62 @@ impl BranchComparison {
             origin.files.outdated.is_empty() && has_all_writes(&history, recorded.records, &users)
         });
         let unread = unread.into_iter().cloned().collect();
-        let reached = own.with_dependents(edited.iter().chain(read).collect());
+        // The plan of an upgrade shows what the new version changes, but owns nothing by that.
+        let upgraded = own.nodes.iter().filter(|(_, it)| it.has_other_version);
+        let upgraded = upgraded
+            .map(|(it, _)| it)
+            .filter(|_| origin.files.has_edited_lock());
+        let mut reached = own.with_dependents(edited.iter().chain(read).chain(upgraded).collect());
 
-        // The branch finishes the work of its base only where that is in its way.
+        // The branch finishes the work of its base. If that borders on the work of others, it is
+        // left to main unless it is in the way.
         let mut needed = nodes_of(&comparison, &[Owner::Base]);
-        needed.retain(|it| is_needed(it, &own, &reached, recorded.records));
+        let others = nodes_of(&comparison, &[Owner::Others, Owner::Both]);
+        let bordering = bordering_on(&others, &needed, &own, recorded.records);
+        needed.retain(|it| {
+            !bordering.contains(it) || is_needed(it, &own, &reached, recorded.records)
+        });
+        reached.extend(own.with_dependents(needed.difference(&bordering).collect()));
+
         let is_needed = |item: &Item| item.node().is_some_and(|it| needed.contains(it));
         let is_taken = |item: &Item, case: &Case| case.trusts_commit() && is_needed(item);
         comparison
             .ask_transactions(recorded.state, &history, is_taken)
             .await;
 
-        let left = comparison.owned_by(&[Owner::Others, Owner::Base, Owner::Both]);
-        let left = left.filter(|(item, case)| case.owner() != Owner::Base || !is_needed(item));
+        let is_left = |item: &Item, case: &Case| match case.owner() {
+            Owner::Others | Owner::Both | Owner::Unclear => true,
+            Owner::Base => item.output().is_none() && !is_needed(item),
+            Owner::Nobody | Owner::Branch => false,
+        };
+        let left = comparison
+            .cases
+            .iter()
+            .filter(|(item, case)| is_left(item, case));
         let (foreign, foreign_values) =
             foreign::split(left.map(|(item, case)| (item.clone(), case.foreign())));
 
-        let (mut outputs, mut own_policies) = (BTreeSet::new(), BTreeSet::new());
-        for (item, case) in comparison.owned_by(&[Owner::Branch, Owner::Both]) {
+        let (mut outputs, mut own_outputs) = (BTreeSet::new(), BTreeMap::new());
+        let (mut own_policies, mut by_value) = (BTreeSet::new(), BTreeMap::new());
+        for (item, case) in &comparison.cases {
+            let (owner, evidence) = (case.owner(), case.evidence);
             match item {
-                Item::Output(name) => outputs.insert(name.clone()),
-                Item::Policy(address)
-                    if case.evidence.base != ConfigMatch::Same && case.owner() == Owner::Branch =>
-                {
-                    own_policies.insert(address.clone())
+                Item::Output(part) if !matches!(owner, Owner::Nobody | Owner::Others) => {
+                    outputs.insert(part.name.clone());
+                    own_outputs.insert(item.clone(), ());
                 }
-                _ => continue,
-            };
+                Item::Policy(address)
+                    if evidence.base != ConfigMatch::Same && owner == Owner::Branch =>
+                {
+                    own_policies.insert(address.clone());
+                }
+                _ => {}
+            }
+            if evidence.may_exist_by_value && evidence.writer == Writer::Base && !evidence.is_edited
+            {
+                let recorded = case.recorded.as_ref().and_then(|it| it.arguments.clone());
+                by_value.insert(item.clone(), recorded);
+            }
         }
 
         let scope = EditScope {
@@ -239,6 +285,8 @@ impl BranchComparison {
             reached,
             unread,
             own_policies,
+            own_outputs,
+            by_value,
         };
         let branch = Branch {
             scope: Scope::Edits(scope),
@@ -247,6 +295,7 @@ impl BranchComparison {
             own,
             foreign,
             foreign_values,
+            first_writes: comparison.first_writes(),
             outputs,
         };
         branch.refuse_conflicts(&comparison)?;
@@ -258,12 +307,9 @@ impl BranchComparison {
 impl Branch {
     /// Fails if the branch edits the work of others, or may do so.
     fn refuse_conflicts(&self, comparison: &Comparison) -> Result<(), RunError> {
-        // An output destroys nothing, so only the note of an open branch stands in its way.
-        let is_conflict = |(item, case): &(&Item, &Case)| {
-            !matches!(item, Item::Output(_))
-                || case.evidence.writer == Writer::Named(MergeStatus::Unmerged)
-        };
-        let conflicts = comparison.owned_by(&[Owner::Both]).filter(is_conflict);
+        // An output that can't be shared by its keys is left to main.
+        let conflicts = comparison.owned_by(&[Owner::Both]);
+        let conflicts = conflicts.filter(|(item, _)| item.output().is_none());
         let conflicts =
             Vec::from_iter(conflicts.map(|(item, case)| (item.clone(), case.foreign())));
         self.refuse(&conflicts)?;
@@ -275,8 +321,13 @@ impl Branch {
             .owned_by(&[Owner::Unclear])
             .filter_map(|(item, case)| {
                 let node = item.node()?;
-                let value = scope.base.nodes.get(node)?.outside_value.as_ref()?;
-                Some(self.unclear_value(node, value, &case.foreign()))
+                let used = scope
+                    .base
+                    .nodes
+                    .get(node)
+                    .and_then(|it| it.outside_value.as_ref());
+                let value = used.or(scope.base.outside_values.as_ref())?;
+                Some(self.unclear_value(scope, node, value, &case.foreign()))
             });
         unclear.into_iter().next().map_or(Ok(()), Err)
     }
@@ -315,7 +366,10 @@ impl Branch {
         let Scope::Edits(scope) = &self.scope else {
             return None;
         };
-        let in_base = |item: Item| scope.base.digests_of(&item)?.arguments;
+        let in_base = |item: Item| match scope.by_value.get(&item) {
+            Some(recorded) => recorded.clone(),
+            None => scope.base.digests_of(&item)?.arguments,
+        };
 
         let (mut resources, mut removed) = (BTreeMap::new(), BTreeMap::new());
         for change in plan.changes.iter().filter(|it| it.mode == Mode::Managed) {
@@ -338,7 +392,8 @@ impl Branch {
             .changes
             .iter()
             .filter(|it| it.action == Action::Forget && !it.gone);
-        let outputs = plan.outputs.changed.keys();
+        let outputs = plan.outputs.edited_parts().into_iter();
+        let outputs = outputs.map(|it| scope.outermost_new(it));
         let policies = plan.policies.iter().map(|it| &it.addr);
         Some(BranchEdits {
             branch: scope.name.clone()?,
@@ -347,7 +402,7 @@ impl Branch {
             removed,
             forgotten: forgotten.map(|it| it.address.clone()).collect(),
             outputs: outputs
-                .map(|it| (it.clone(), in_base(Item::Output(it.clone()))))
+                .map(|it| (it.id(), in_base(Item::Output(it))))
                 .collect(),
             policies: policies
                 .map(|it| (it.clone(), in_base(Item::Policy(it.clone()))))
@@ -363,7 +418,8 @@ impl Branch {
 
         // The base was evaluated with the records, the outside values and the providers of the
         // branch. Where the change comes from those, only the old record knows what the base had.
-        let base = was.map(|was| {
+        let is_added = scope.by_value.get(&Item::Node(change.address.clone())) == Some(&None);
+        let base = was.filter(|_| !is_added).map(|was| {
             let only_follows = was.against_record == ConfigMatch::Same
                 && is.is_some_and(|is| is.digest == was.digest);
             let may_be_value =
@@ -371,19 +427,39 @@ impl Branch {
 
             let mut digests = was.digests.clone();
             digests.version = None;
-            if only_follows || may_be_value {
-                digests.arguments = None;
-            }
+            digests.arguments =
+                (!only_follows && !may_be_value).then(|| was.next_arguments.clone());
             digests
         });
 
         PlannedEdit {
             base,
-            arguments: is.and_then(|it| it.digests.arguments.clone()),
+            arguments: is.map(|it| it.next_arguments.clone()),
             has_unknowns: is.is_some_and(|it| it.has_unknowns),
             moved_from: change.moved_from().cloned(),
         }
     }
+}
+
+/// Returns the nodes and records whose changes may reach the work of `others`, or need one of the
+/// `unapplied` nodes that does.
+fn bordering_on(
+    others: &BTreeSet<Address>,
+    unapplied: &BTreeSet<Address>,
+    own: &CommitConfig,
+    records: &Records,
+) -> BTreeSet<Address> {
+    let used = others
+        .iter()
+        .filter_map(|it| records.get(it))
+        .flat_map(|it| it.used());
+    let used = usage::through_records(used, |node| Some(&records.get(node)?.value));
+    let mut bordering = own.with_dependencies(others.iter().chain(used).collect());
+
+    let blocked = unapplied.intersection(&bordering);
+    let below = own.with_dependents(others.iter().chain(blocked).collect());
+    bordering.extend(below);
+    bordering
 }
 
 /// Returns true if the edits reach a node, or read it although it has no record.

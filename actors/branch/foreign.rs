@@ -4,6 +4,7 @@ use pravo_model::Address;
 use pravo_model::branch::BranchName;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
+use pravo_plan::outputs::parts::OutputPart;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -12,7 +13,7 @@ use std::fmt;
 pub(crate) enum Item {
     /// A resource or a data source.
     Node(Address),
-    Output(String),
+    Output(OutputPart),
     Policy(Address),
 }
 
@@ -44,6 +45,10 @@ pub(crate) enum Cause {
     Written,
     /// The same, but the checkout may have changed it too.
     Unclear,
+    /// A closed branch has forgotten its object, which only an import brings back.
+    Forgotten,
+    /// The base of a branch has yet to change it, and that would reach the work of others.
+    OfBase,
     /// It has a change that would reach the work of others.
     Waits,
     /// It has no known change, and can't be planned without the work of others.
@@ -65,12 +70,33 @@ impl Item {
         }
     }
 
+    pub(super) fn output(&self) -> Option<&OutputPart> {
+        match self {
+            Self::Output(part) => Some(part),
+            _ => None,
+        }
+    }
+
+    /// Returns the text by which the log and the mark of the newest job know it. That of a part of
+    /// an output continues that of the part around it with a `/`.
+    pub(super) fn id(&self) -> String {
+        match self {
+            Self::Node(address) => format!("node:{address}"),
+            Self::Output(part) => Self::id_of_output(&part.id()),
+            Self::Policy(address) => format!("policy:{address}"),
+        }
+    }
+
+    pub(super) fn id_of_output(part_id: &str) -> String {
+        format!("output:{part_id}")
+    }
+
     /// Returns true if it is what `-target` names, or lies in that.
     pub(super) fn is_named_by(&self, name: &Address) -> bool {
         let after = |start| name.as_str().strip_prefix(start);
         match self {
             Self::Node(address) => address.is_in(name.as_str()),
-            Self::Output(output) => after("output.") == Some(output.as_str()),
+            Self::Output(part) => after("output.") == Some(part.name.as_str()),
             Self::Policy(address) => after("policy.") == Some(address.as_str()),
         }
     }
@@ -88,17 +114,17 @@ impl Undo {
 }
 
 impl Foreign {
-    /// A change that would reach the work of others.
-    pub(crate) const WAITS: Self = Self::without_author(Cause::Waits);
-    /// A node that can't be planned without the work of others.
-    pub(crate) const FOLLOWS: Self = Self::without_author(Cause::Follows);
     /// A change whose author the state does not name, such as one that Terraform has applied.
-    pub(crate) const OF_UNKNOWN: Self = Self::without_author(Cause::Written);
+    pub(crate) const OF_UNKNOWN: Self = Self {
+        cause: Cause::Written,
+        author: Author::Unknown,
+    };
 
-    const fn without_author(cause: Cause) -> Self {
+    /// Returns another reason to leave something to the same author.
+    pub(crate) fn with_cause(&self, cause: Cause) -> Self {
         Self {
             cause,
-            author: Author::Unknown,
+            author: self.author.clone(),
         }
     }
 
@@ -113,7 +139,7 @@ impl Foreign {
 
     /// Returns true if the checkout may have work to do on the item.
     pub(crate) fn may_be_work(&self) -> bool {
-        matches!(self.cause, Cause::Unclear | Cause::Waits)
+        matches!(self.cause, Cause::Unclear | Cause::Forgotten | Cause::Waits)
     }
 
     pub(crate) fn is_unclear(&self) -> bool {
@@ -122,14 +148,34 @@ impl Foreign {
 
     /// Returns true if it is left alone for a write of its own, and not for that of another node.
     pub(crate) fn is_written(&self) -> bool {
-        matches!(self.cause, Cause::Written | Cause::Unclear)
+        matches!(
+            self.cause,
+            Cause::Written | Cause::Unclear | Cause::Forgotten
+        )
+    }
+}
+
+impl Author {
+    pub(super) fn branch(&self) -> Option<&BranchName> {
+        match self {
+            Self::Branch(name, _) => Some(name),
+            Self::Commit(_) | Self::Unknown => None,
+        }
+    }
+
+    /// Returns true if both are one pull request, whoever has started its jobs, or one commit.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        match self.branch().zip(other.branch()) {
+            Some((own, other)) => own.is_same_request(other),
+            None => self == other,
+        }
     }
 }
 
 impl fmt::Display for Author {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Branch(BranchName { name, actor }, _) => {
+            Self::Branch(BranchName { name, actor, .. }, _) => {
                 write!(
                     f,
                     "the branch \"{}\" of {}",

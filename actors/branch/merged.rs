@@ -1,23 +1,34 @@
 //! Finds the work of unmerged branches, which a plan with `-skip-unmerged` leaves alone.
 
+use super::commit_config::after_moves;
 use super::comparison::{Comparison, Texts};
+use super::foreign::{Cause, Undo};
 use super::owner::{Owner, Position, Writer};
+use super::settle::{EndedNotes, NoteReader};
 use super::writers::{History, LastWrite};
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
+use crate::codes;
 use crate::evaluator::state::ConfigMatch;
+use crate::graph::TakenBack;
 use crate::run::RunError;
-use crate::trunk::Ancestry;
-use pravo_model::branch::{ConfigDigests, MergeStatus};
-use pravo_model::{Address, Record};
+use crate::trunk::{Ancestry, CommitRelation, job_order_error};
+use pravo_model::branch::{BranchName, ConfigDigests, MergeStatus};
+use pravo_model::transaction::{Commit, short_hash};
+use pravo_model::{Address, Diagnostic, NewestJobMark, Record};
+use pravo_plan::outputs::parts::OutputPart;
 use pravo_plan::saved::Selection;
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The checkout of a plan with `-skip-unmerged`.
+/// The checkout of a plan without `-base`.
 pub struct MainCheckout {
-    /// Its commit.
-    pub commit: String,
+    /// Its commit, unless it is outside of git.
+    pub commit: Option<Commit>,
+    /// The name of its branch, if that may be an open one whose work is its own.
+    pub name: Option<BranchName>,
+    /// The names that `-closed` gives.
+    pub closed: BTreeSet<String>,
     /// True if the clone lacks older commits.
     pub is_shallow: bool,
     /// The place of its files, of which none counts as edited.
@@ -30,14 +41,17 @@ pub struct MainCheckout {
 pub(crate) struct MergedScope {
     history: History,
     pub(super) is_shallow: bool,
+    pub(super) is_dirty: bool,
     /// The addresses of `-target`, whose resources are taken back from any branch.
-    targets: Vec<Address>,
+    pub(super) targets: Vec<Address>,
     /// Those of them that name an output or a policy.
     value_targets: Vec<Address>,
     /// The policies that the plan may change.
     pub(super) policies: BTreeSet<Address>,
     /// The differences whose last writes may be too old to be found in the log.
     pub(super) beyond_log: Vec<Item>,
+    pub(super) taken_back: Arc<TakenBack>,
+    pub(super) ended_notes: Option<EndedNotes>,
 }
 
 impl MergedScope {
@@ -57,15 +71,21 @@ impl Branch {
     /// Compares the checkout of the main branch with the state.
     ///
     /// # Errors
-    /// Fails if the state can't be read, or if `-target` names something that no apply can take
-    /// back.
+    /// Fails if the state can't be read, if `-target` names something that no apply can take back,
+    /// or if the checkout is too old for `-closed`.
     pub async fn of_merged_work(
         own: CommitConfig,
         checkout: MainCheckout,
         recorded: Recorded<'_>,
         ancestry: Arc<dyn Ancestry>,
     ) -> Result<Self, RunError> {
-        let history = History::of_main(checkout.commit, ancestry);
+        let is_dirty = checkout.commit.as_ref().is_some_and(|it| it.dirty);
+        let commit = checkout.commit.map(|it| it.hash).unwrap_or_default();
+        let history = History {
+            name: checkout.name,
+            closed: checkout.closed,
+            ..History::of_main(commit, ancestry)
+        };
         let texts = Texts {
             base: &own,
             own: &own,
@@ -73,6 +93,7 @@ impl Branch {
             position: Position::Main,
         };
         let comparison = Comparison::new(texts, recorded, &history).await?;
+        refuse_older_checkout(&history, recorded.newest, &comparison)?;
 
         let is_whole = matches!(checkout.selection, Selection::All);
         let targets = match checkout.selection {
@@ -81,31 +102,11 @@ impl Branch {
         };
         let is_target = |item: &Item| is_target(item, &targets, &own);
 
-        let left = comparison.owned_by(&[Owner::Others, Owner::Unclear]);
-        let left = left.filter(|(item, _)| !is_target(item));
-        let (mut foreign, foreign_values) =
-            foreign::split(left.map(|(item, case)| (item.clone(), case.foreign())));
-        let followers = followers(&own, &foreign, recorded.records, &history);
-        foreign.extend(
-            followers
-                .into_iter()
-                .filter(|(it, _)| !is_target(&Item::Node(it.clone()))),
-        );
-        for (to, from) in &own.moves {
-            let found = foreign.get(to).cloned();
-            foreign.extend(found.map(|it| (from.clone(), it)));
-        }
-
-        // The records can't tell if the checkout declares these.
-        for (address, left) in &mut foreign {
-            if recorded
-                .records
-                .get(address)
-                .is_some_and(|it| !own.nodes.contains_key(address) && own.may_declare(it))
-            {
-                *left = Foreign::written(left.author.clone(), true);
-            }
-        }
+        let undo_steps = comparison.undo_steps(&own, recorded.records);
+        let (of_closed, undo_by_hand) = split_undo_steps(&comparison, undo_steps.clone());
+        let left = left_items(&comparison, &undo_by_hand).filter(|(item, _)| !is_target(item));
+        let (mut foreign, foreign_values) = foreign::split(left);
+        add_related_nodes(&mut foreign, &own, recorded.records, &history, is_target);
 
         let values = comparison.cases.keys().filter(|it| it.node().is_none());
         let (mut outputs, mut policies) = (BTreeSet::new(), BTreeSet::new());
@@ -114,20 +115,37 @@ impl Branch {
             .filter(|it| is_target(it) || is_whole && !foreign_values.contains_key(it))
         {
             match item {
-                Item::Output(name) => outputs.insert(name.clone()),
+                Item::Output(part) => outputs.insert(part.name.clone()),
                 Item::Policy(address) => policies.insert(address.clone()),
                 Item::Node(_) => continue,
             };
         }
 
         let names_value = |name: &&Address| values.clone().any(|it| it.is_named_by(name));
-        let undo_steps = comparison.undo_steps(&own, recorded.records);
         let mut undone = BTreeSet::from_iter(comparison.cases.keys().filter_map(Item::node));
         undone.retain(|it| is_target(&Item::Node((*it).clone())));
+
+        let notes = NoteReader {
+            own: &own,
+            history: &history,
+            is_dirty,
+            undo_steps: &undo_steps,
+        };
+        let is_left = |item: &Item| match item.node() {
+            Some(node) => {
+                foreign.contains_key(node) || of_closed.moves.values().any(|it| it == node)
+            }
+            None => foreign_values.contains_key(item),
+        };
+        let records = after_moves(recorded.records, &own.moves);
+        let ended_notes = notes.ended_notes(&records, &comparison, is_left);
 
         let scope = MergedScope {
             history,
             is_shallow: checkout.is_shallow,
+            is_dirty,
+            taken_back: Arc::new(of_closed),
+            ended_notes,
             value_targets: targets.iter().filter(names_value).cloned().collect(),
             beyond_log: comparison
                 .beyond_log
@@ -144,22 +162,21 @@ impl Branch {
             own,
             foreign,
             foreign_values,
-            undo_steps,
+            undo_steps: undo_by_hand,
+            first_writes: comparison.first_writes(),
             outputs,
         };
         branch.refuse_undo_by_apply(|node| undone.contains(node))?;
         Ok(branch)
     }
 
-    /// Returns true if a plan with `-skip-unmerged` has to leave an output as it is recorded.
-    pub(crate) fn is_foreign_output(&self, name: &str) -> bool {
-        self.foreign_values
-            .contains_key(&Item::Output(name.to_owned()))
-    }
-
     /// Returns true if `-target` names an output.
     pub(crate) fn is_targeted_output(&self, scope: &MergedScope, name: &str) -> bool {
-        is_target(&Item::Output(name.to_owned()), &scope.targets, &self.own)
+        is_target(
+            &Item::Output(OutputPart::new(name, &[])),
+            &scope.targets,
+            &self.own,
+        )
     }
 
     /// Returns true if a node is known to differ from its record, or has none.
@@ -204,6 +221,96 @@ impl Branch {
     }
 }
 
+/// Fails if `-closed` is given in a checkout that is older than the last apply of main. It may lack
+/// the merge of such a branch, and would take its work back.
+fn refuse_older_checkout(
+    history: &History,
+    newest: &NewestJobMark,
+    comparison: &Comparison,
+) -> Result<(), RunError> {
+    let is_in_doubt = |it: &&str| !history.closed.is_empty() && *it != history.base;
+    let Some(applied) = newest.commit.as_deref().filter(is_in_doubt) else {
+        return Ok(());
+    };
+
+    let takes_back = comparison.cases.values().any(|it| it.is_closed());
+    let problem = match history.ancestry.relations(&history.base, &[applied])[..] {
+        [CommitRelation::Newer] => "which is newer than this checkout",
+        [CommitRelation::Unknown | CommitRelation::Unrelated] if takes_back => {
+            "and git does not show that this checkout contains it"
+        }
+        _ => return Ok(()),
+    };
+    let summary = format!(
+        "-closed: the commit {} has been applied, {problem}",
+        short_hash(applied)
+    );
+    let help = "fetch the newest main with its history; if that was rewritten, apply it once without \
+                -closed";
+    let error = Diagnostic::error(summary).with_help(help);
+    Err(job_order_error(error, codes::OLDER_COMMIT))
+}
+
+/// Returns the moves and imports of closed branches, which the plan takes back, and all other steps.
+fn split_undo_steps(
+    comparison: &Comparison,
+    mut steps: BTreeMap<Address, Undo>,
+) -> (TakenBack, BTreeMap<Address, Undo>) {
+    let mut taken_back = TakenBack::default();
+    steps.retain(|node, undo| {
+        let is_closed = comparison.cases[&Item::Node(node.clone())].is_closed();
+        match undo {
+            Undo::MoveTo(from) if is_closed => {
+                drop(taken_back.moves.insert(node.clone(), from.clone()))
+            }
+            Undo::Forget if is_closed => drop(taken_back.imports.insert(node.clone())),
+            _ => return true,
+        }
+        false
+    });
+    (taken_back, steps)
+}
+
+/// Returns the items that others have written, and those that a closed branch has forgotten.
+fn left_items(
+    comparison: &Comparison,
+    undo_by_hand: &BTreeMap<Address, Undo>,
+) -> impl Iterator<Item = (Item, Foreign)> {
+    comparison.cases.iter().filter_map(|(item, case)| {
+        let is_stuck = item.node().is_some_and(|it| undo_by_hand.contains_key(it));
+        let foreign = match case.owner() {
+            Owner::Others | Owner::Unclear => case.foreign(),
+            _ if case.is_closed() && is_stuck => case.foreign().with_cause(Cause::Forgotten),
+            _ => return None,
+        };
+        Some((item.clone(), foreign))
+    })
+}
+
+/// Adds the nodes and records that belong to the work of others, although they do not differ.
+fn add_related_nodes(
+    foreign: &mut BTreeMap<Address, Foreign>,
+    own: &CommitConfig,
+    records: &Records,
+    history: &History,
+    is_target: impl Fn(&Item) -> bool,
+) {
+    let followers = followers(own, foreign, records, history).into_iter();
+    foreign.extend(followers.filter(|(it, _)| !is_target(&Item::Node(it.clone()))));
+    for (to, from) in &own.moves {
+        let found = foreign.get(to).cloned();
+        foreign.extend(found.map(|it| (from.clone(), it)));
+    }
+
+    // The records can't tell if the checkout declares these.
+    for (address, left) in foreign {
+        let record = records.get(address);
+        if record.is_some_and(|it| !own.nodes.contains_key(address) && own.may_declare(it)) {
+            *left = left.with_cause(Cause::Unclear);
+        }
+    }
+}
+
 /// Returns the resources that an unmerged branch has changed only because they read one that it
 /// edits. They fit the checkout as long as that is read as it is recorded, and have to be taken
 /// back together with it.
@@ -224,7 +331,7 @@ fn followers(
             let write = records.get(&address).map(|it| LastWrite::of_record(it));
             let follows = |write: LastWrite| {
                 write.branch.is_some()
-                    && history.author(&write) == left.author
+                    && history.author(&write).is_same(&left.author)
                     && history.writer(&write, None, None) != Writer::Base
             };
             if !foreign.contains_key(&address) && write.is_some_and(follows) {

@@ -26,6 +26,8 @@ pub(super) enum Writer {
     Base,
     /// An apply of uncommitted files, one outside of git, or Terraform.
     Outside,
+    /// A branch that `-closed` names.
+    Closed,
     /// Another commit, whose write has no note.
     Unnamed,
     /// Another branch, whose note says if the base has its edit.
@@ -43,11 +45,14 @@ pub(super) struct Evidence {
     pub(super) base: ConfigMatch,
     /// The comparison of the checkout with the record.
     pub(super) own: ConfigMatch,
-    /// True if somebody has upgraded its provider, or has edited a file that it reads.
+    /// True if somebody has edited a file that it reads.
     pub(super) is_outdated: bool,
     /// True if its arguments differ from the record, and use a value that git does not have. The
     /// base is evaluated with the same value, so an edit of that does not show in the texts.
     pub(super) uses_outside_value: bool,
+    /// True if such a value may decide that it exists at all, as it does for the instances of a
+    /// loop. Nothing then shows if the base has the same difference.
+    pub(super) may_exist_by_value: bool,
     /// True if the branch edits a file that such a value may be made from.
     pub(super) may_edit_values: bool,
 }
@@ -59,7 +64,7 @@ pub(super) enum Owner {
     Nobody,
     /// The branch plans it.
     Branch,
-    /// The base has not applied it yet. The branch finishes that work only if it needs to.
+    /// The base has not applied it yet. The branch finishes that work if it can.
     Base,
     /// It is the work of others, and is left alone.
     Others,
@@ -113,10 +118,12 @@ pub(super) fn owner(evidence: Evidence) -> Owner {
 /// Says whose work it is that a record differs from the base of a branch.
 fn owner_of_difference(evidence: Evidence) -> Owner {
     let is_up_to_date = evidence.position == Position::UpToDate;
-    let may_be_value = evidence.uses_outside_value;
+    let may_be_value = evidence.uses_outside_value || evidence.may_exist_by_value;
 
     match evidence.writer {
         _ if evidence.is_outdated => Owner::Others,
+        // A newer commit of the base may have taken back the removal that this one would apply.
+        Writer::Base if evidence.may_exist_by_value && !is_up_to_date => Owner::Unclear,
         Writer::Base if may_be_value => Owner::Branch,
         // Such a value may also differ in each job, as the hash of its commit does. So only a
         // branch that may have edited it is stopped.

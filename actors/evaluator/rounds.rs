@@ -121,7 +121,7 @@ impl Handler<Describe> for Evaluator {
     type Result = AtomicResponse<Self, Vec<NodeDescription>>;
 
     fn handle(&mut self, Describe(indexes): Describe, _: &mut Self::Context) -> Self::Result {
-        self.lend(move |state| Vec::from_iter(indexes.iter().map(|it| state.describe(*it))))
+        self.lend(move |state| Vec::from_iter(indexes.iter().map(|it| state.describe(*it, None))))
     }
 }
 

@@ -70,7 +70,7 @@ struct Offer {
 }
 
 impl SchemaRegistry {
-    pub(super) fn new(installed: &BTreeMap<String, PluginInfo>) -> Self {
+    pub(crate) fn new(installed: &BTreeMap<String, PluginInfo>) -> Self {
         let empty = |schemas: &BTreeMap<String, Schema>| {
             schemas
                 .keys()

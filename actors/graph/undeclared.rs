@@ -1,5 +1,6 @@
 //! Applies the rules for undeclared records: the `moved` and `removed` blocks of a root, after the
-//! commits that its job has skipped. To the planner, each move is then a `$from`.
+//! commits that its job has skipped, and after taking back closed branches. To the planner, each
+//! move is then a `$from`.
 
 use super::skipped::{ReplayOutcome, ReplayedRecord, SkippedEffects};
 use super::successors::Successors;
@@ -10,14 +11,32 @@ use pravo_plan::order::Graph;
 use pravo_spec::Undeclared;
 use pravo_spec::terraform::Fate;
 use pravo_store::Records;
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
+
+/// What other commits mean for the records that a root does not declare.
+#[derive(Clone, Default)]
+pub(crate) struct OtherCommits {
+    /// The effects of the commits that this job may have skipped.
+    pub(crate) skipped: Option<Arc<SkippedEffects>>,
+    pub(crate) taken_back: Arc<TakenBack>,
+}
+
+/// The records whose objects have to stay, although the branch that has written them is closed.
+#[derive(Debug, Default)]
+pub(crate) struct TakenBack {
+    /// The address from which the branch has moved each record, and to which it goes back.
+    pub(crate) moves: BTreeMap<Address, Address>,
+    /// The records that the branch has imported, which are forgotten.
+    pub(crate) imports: BTreeSet<Address>,
+}
 
 /// All that decides about the records which a root does not declare.
 #[derive(Clone, Copy)]
 pub(super) struct UndeclaredRules<'a> {
     pub(super) own: &'a Undeclared,
     pub(super) skipped: Option<&'a SkippedEffects>,
+    pub(super) taken_back: &'a TakenBack,
 }
 
 impl UndeclaredRules<'_> {
@@ -30,7 +49,8 @@ impl UndeclaredRules<'_> {
         nodes: &mut [GraphNode],
     ) -> Vec<(Address, Address)> {
         let mut elsewhere = Vec::new();
-        if self.own.is_empty() && !self.skipped.is_some_and(SkippedEffects::has_traces) {
+        let has_traces = self.skipped.is_some_and(SkippedEffects::has_traces);
+        if self.own.is_empty() && !has_traces && self.taken_back.moves.is_empty() {
             return elsewhere;
         }
 
@@ -92,8 +112,23 @@ impl UndeclaredRules<'_> {
 
     /// Applies the rules to one of a resource's addresses. A data source is simply read again.
     fn fate(self, record: &Record, address: &Address) -> Option<Fate> {
+        let type_name = &record.origin.type_name;
+        if let Some(from) = self.taken_back.moves.get(address) {
+            return Some(self.own.fate(from, type_name).unwrap_or_else(|| Fate {
+                address: from.clone(),
+                lifecycle: None,
+            }));
+        }
+
         match self.replayed_record(address) {
             _ if record.mode != Mode::Managed => None,
+            _ if self.taken_back.imports.contains(address) => Some(Fate {
+                address: address.clone(),
+                lifecycle: Some(RecordedLifecycle {
+                    forget: true,
+                    ..RecordedLifecycle::default()
+                }),
+            }),
             Some(replayed_record) if replayed_record.outcome == ReplayOutcome::Forgotten => {
                 Some(Fate {
                     address: address.clone(),
@@ -101,7 +136,7 @@ impl UndeclaredRules<'_> {
                 })
             }
             Some(replayed_record) => Some(replayed_record.fate(self.own)),
-            None => self.own.fate(address, &record.origin.type_name),
+            None => self.own.fate(address, type_name),
         }
     }
 
@@ -117,6 +152,7 @@ impl ResourceGraph {
         let rules = UndeclaredRules {
             own: &self.undeclared,
             skipped: self.skipped.as_deref(),
+            taken_back: &self.taken_back,
         };
         rules.fate(record, &record.addr)?.lifecycle
     }

@@ -26,6 +26,7 @@ mod policies;
 mod pushes;
 mod restore;
 mod review;
+mod settle;
 mod side_effects;
 mod since_saved;
 mod steps;
@@ -175,6 +176,9 @@ async fn apply_part(
         let left = left::names(context, &plan, &plan.coverage(&later)).await;
         if is_last && left.is_none() {
             turn::finish(context, &plan).await?;
+        }
+        if is_last {
+            settle::end_notes(context, &plan).await?;
         }
         return Ok(Applied {
             outputs,
@@ -339,6 +343,13 @@ impl ApplyRun<'_> {
             add_error(&mut applied, error);
         }
 
+        // A branch is merged or closed whether or not a step has failed.
+        if self.is_last
+            && let Err(error) = settle::end_notes(self.context, &self.plan).await
+        {
+            add_error(&mut applied, error);
+        }
+
         if applied.error.is_none() && !self.plan.is_destroy() {
             self.review(&mut applied, &mut left).await;
             if self.later.is_empty() {
@@ -376,6 +387,7 @@ impl ApplyRun<'_> {
             let order = self.order(&planned)?;
 
             // Nothing can refuse the plan any more, so its writes begin here.
+            settle::announce_notes(self.context, &self.plan).await?;
             if !self.plan.carried.is_empty() {
                 self.write_carried(&mut stored).await?;
                 self.give_records_to_jobs(&stored);
@@ -411,12 +423,16 @@ impl ApplyRun<'_> {
 
         // Only `-base` and `-skip-unmerged` ask which outputs a commit has written.
         let has_commit = self.context.locker.holder().commit.is_some();
-        let outputs = self.plan.outputs.changed.keys().filter(|_| has_commit);
+        let outputs = self.plan.outputs.edited_parts();
 
         let begin = self.transaction.send(Begin {
             seal: seal?,
             scope: self.scope(),
-            outputs: outputs.cloned().collect(),
+            outputs: outputs
+                .iter()
+                .filter(|_| has_commit)
+                .map(|it| it.id())
+                .collect(),
             branch: self.plan.branch.as_ref().map(|it| it.for_log()),
             plan_digest: self.is_saved.then(|| self.plan.digest()),
             is_selected: self.plan.seen.is_selected || self.plan.is_destroy(),

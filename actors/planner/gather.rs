@@ -25,7 +25,7 @@ mod summary;
 
 pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use change::declared_change;
-pub(super) use outputs::recorded_outputs;
+pub(crate) use outputs::recorded_outputs;
 pub(super) use postponed::open_containers;
 pub(super) use sensitive::mark;
 
@@ -76,8 +76,11 @@ pub(super) async fn gather(
         announce::unread(context, results);
     }
 
-    let (outputs, held_outputs) = outputs::find(context, results, options).await?;
-    let postponed = postponed::find(context, results, options, held_outputs).await?;
+    let outputs = outputs::find(context, results, options).await?;
+    let branch = context.findings.branch.as_ref();
+    let left_to_others = branch.map(|it| it.left_to_others(&results.foreign, &outputs.withheld));
+    let awaited = left_to_others.as_ref().and_then(|it| it.awaited_branches());
+    let postponed = postponed::find(context, results, options, outputs.held, awaited).await?;
 
     let scoped_reads = summary::scoped_reads(graph, results, options);
     let (mut entries, blast_radius) = take_entries(graph, results);
@@ -102,8 +105,11 @@ pub(super) async fn gather(
     let (changes, planned_states) = entries.into_parts();
 
     let mut warnings = postponed.open.clone();
-    let branch = context.findings.branch.as_ref();
-    warnings.extend(branch.iter().flat_map(|it| it.warnings(&results.foreign)));
+    warnings.extend(
+        left_to_others
+            .iter()
+            .flat_map(|it| it.warnings(results.now)),
+    );
     let is_selected = !matches!(options.selection, Selection::All);
     if is_selected || branch.is_none() && options.goal != RunGoal::RefreshOnly {
         warnings.extend(announce::partial(graph, results));
@@ -136,7 +142,7 @@ pub(super) async fn gather(
         changes,
         planned_states,
         expected,
-        outputs,
+        outputs: outputs.changes,
         postponed,
         carried,
         drift,
@@ -213,6 +219,7 @@ impl PlannedWork {
             stopped: stopped.collect(),
             seen,
             branch: None,
+            settlement: None,
             has_unknown_conditions: false,
             scoped_reads: self.scoped_reads,
         }

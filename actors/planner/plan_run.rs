@@ -185,6 +185,7 @@ impl<'a> PlanRun<'a> {
         covers_all_nodes: bool,
     ) -> Result<Plan, RunError> {
         let deciding_values = self.deciding_values();
+        let notes = self.check_notes().await?;
         let mut work = self.gather_work(Vec::new(), warnings).await?;
 
         // "No changes" needs a second evaluation too.
@@ -208,6 +209,10 @@ impl<'a> PlanRun<'a> {
             seen,
             running.in_flight,
         );
+
+        if let Some(notes) = notes {
+            notes.add_to(&mut plan);
+        }
 
         self.refuse_other_files(&plan)?;
         self.refuse_unnamed_destroys(&plan)?;

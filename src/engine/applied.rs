@@ -1,10 +1,12 @@
 //! The result of an apply.
 
 use crate::error::Error;
+use pravo_actors::branch::closed_flag;
 use pravo_actors::codes;
+use pravo_model::text::one_line;
 use pravo_model::{Address, Outputs, TransactionId};
-use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
+use pravo_plan::{Plan, some_of};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -39,6 +41,8 @@ pub struct Applied {
     pub needs_another_apply: bool,
     /// The first names of what waited, with commas between them.
     pub left: Option<String>,
+    /// A sentence that names the branches for which changes of main wait, if there are any.
+    pub waits_for_branches: Option<String>,
     /// A sentence that names the job with a higher `-sequence`, if one has taken over the work.
     pub superseded: Option<String>,
     /// The progress of a saved or stored plan. It is `None` if all of it had been applied before.
@@ -74,6 +78,7 @@ impl Applied {
             imported: imports.count(),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
+            waits_for_branches: waiting_sentence(plan),
             ..Self::default()
         }
     }
@@ -159,6 +164,32 @@ impl Applied {
         };
         counts.summary()
     }
+}
+
+/// Says for which branches a plan with `-skip-unmerged` has left out changes of its checkout.
+pub(crate) fn waiting_sentence(plan: &Plan) -> Option<String> {
+    let postponed = &plan.postponed;
+    if !postponed.waits_for_branches {
+        return None;
+    }
+
+    let names = postponed.awaited_branches.iter();
+    let quoted = Vec::from_iter(names.clone().map(|it| format!("\"{}\"", one_line(it))));
+    let flags = Vec::from_iter(names.map(|it| closed_flag(it)));
+    let rest = match &quoted[..] {
+        [] => "the warnings say what is left out, and how to apply it".to_owned(),
+        [name] => format!(
+            "changes wait for the branch {name}; once that is merged or closed, plan again with {}",
+            flags[0]
+        ),
+        names => format!(
+            "changes wait for the branches {}; once one is merged or closed, plan again with its \
+             flag: {}",
+            some_of(names),
+            some_of(&flags)
+        ),
+    };
+    Some(format!("this checkout is not live in full: {rest}"))
 }
 
 /// Returns the values of outputs, with `None` for each sensitive one.

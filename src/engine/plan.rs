@@ -29,6 +29,7 @@ use crate::retry::{self, AttemptScope};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::{search, stored};
+use pravo_actors::branch::refuse_undoing_branches;
 use pravo_actors::{ApplyOptions, Options};
 use pravo_model::policy::GrantedApprovals;
 use pravo_model::{Diagnostic, Event};
@@ -168,6 +169,9 @@ impl Planned {
     pub fn check_apply(&mut self) -> Result<(), Error> {
         self.run.refuse_copy()?;
         self.run.check_commands(self.document.plan())?;
+        if !self.options.allow_older {
+            refuse_undoing_branches(self.document.plan())?;
+        }
 
         // An earlier permission must not outlast a refusal.
         self.stage = PolicyStage::Unchecked;

@@ -12,12 +12,13 @@
 mod file;
 mod handle;
 mod limit;
+mod live;
 mod stored;
 mod take_over;
 
 pub use handle::{ApplyOptions, PlanRef, SavedPlan};
 
-use crate::applied::{Applied, SavedProgress};
+use crate::applied::{Applied, SavedProgress, waiting_sentence};
 use crate::context::Context;
 use crate::document::PlanDocument;
 use crate::document::outline;
@@ -260,7 +261,10 @@ impl Request {
         if !is_work_left || self.options.sequence.is_some_and(has_finished) {
             let plan = name.to_owned();
             self.emit(context, &Event::AlreadyApplied { plan });
-            return Applied::default();
+            return Applied {
+                waits_for_branches: waiting_sentence(&saved.plan),
+                ..Applied::default()
+            };
         }
 
         let left = match &saved.plan.summary.left[..] {

@@ -1,28 +1,23 @@
 //! The notes by which a write says which branch has made it, and what that branch has changed.
 //!
 //! A plan with `-base` carries its [`BranchEdits`]. Its apply turns them into a [`BranchNote`] in
-//! each record that it changes. The log gets the rest: removals, outputs and policies.
+//! each record that it changes. The log gets the rest: removals, outputs and policies. An apply of
+//! main ends the notes again, by its [`Settlement`].
 //!
 //! Read next: `actors/branch/owner.rs` decides from these notes who owns a resource.
 
 mod edit;
+mod name;
+mod settlement;
 
 pub use edit::{ConfigDigests, Edit, MergeStatus};
+pub use name::{BranchName, RequestLabels};
+pub use settlement::{SettledLog, SettledNote, Settlement};
 
 use crate::transaction::Commit;
 use crate::{Address, Mode, Record};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Identifies a branch through amends and rebases. Two people may choose the same name, so the
-/// actor is a part of it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct BranchName {
-    /// The value of `PRAVO_BRANCH`, or else git's current branch.
-    pub name: String,
-    /// The actor, or else the user.
-    pub actor: String,
-}
 
 /// The field `branch` of a record whose configuration a branch has changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +56,7 @@ pub struct BranchEdits {
     /// Those of them whose objects stay.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub forgotten: BTreeSet<Address>,
-    /// The outputs, each with the digest of its value in the base.
+    /// The IDs of the edited parts of outputs, each with the digest of its value in the base.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub outputs: BTreeMap<String, Option<String>>,
     /// The policies, each with the digest of its rule in the base.
@@ -103,6 +98,11 @@ impl Record {
 }
 
 impl BranchEdits {
+    /// Returns true if it has edits that no record can note.
+    pub fn needs_log(&self) -> bool {
+        !(self.removed.is_empty() && self.outputs.is_empty() && self.policies.is_empty())
+    }
+
     /// Returns the part that the log keeps.
     #[must_use]
     pub fn for_log(&self) -> Self {
@@ -122,13 +122,18 @@ impl WriteOrigin<'_> {
         }
 
         let planned = self.edits.and_then(|it| it.resources.get(&record.addr));
+
+        // A provider's version is nobody's edit, unless it changes the object or its schema.
+        let counts_version =
+            changes_object || old.is_some_and(|it| it.schema_version != record.schema_version);
         let is_kept = |old: &&Record| {
             let (was, is) = (ConfigDigests::of(old), ConfigDigests::of(record));
             let is_edited = was.arguments != is.arguments
                 || is.arguments.is_none()
                 || changes_object && (was.provider != is.provider || was.files != is.files);
-            let is_of_branch =
-                |it: &PlannedEdit| it.moved_from.is_some() || was.version != is.version;
+            let is_of_branch = |it: &PlannedEdit| {
+                it.moved_from.is_some() || counts_version && was.version != is.version
+            };
             !is_edited && !planned.is_some_and(is_of_branch)
         };
         if let Some(old) = old.filter(is_kept) {
@@ -144,8 +149,8 @@ impl WriteOrigin<'_> {
         };
 
         let earlier = old.and_then(Record::branch_note);
-        let earlier = earlier.filter(|it| it.branch == edits.branch);
-        let edit = planned.edit(record, old, earlier);
+        let earlier = earlier.filter(|it| it.branch.is_same_request(&edits.branch));
+        let edit = planned.edit(record, old, earlier, counts_version);
 
         // The branch has taken its work back, or has finished that of its base.
         if edit.is_empty() {
@@ -168,7 +173,13 @@ impl WriteOrigin<'_> {
 impl PlannedEdit {
     /// Compares a new record with the base. `earlier` is the note of the same branch in the `old`
     /// record.
-    fn edit(&self, record: &Record, old: Option<&Record>, earlier: Option<&BranchNote>) -> Edit {
+    fn edit(
+        &self,
+        record: &Record,
+        old: Option<&Record>,
+        earlier: Option<&BranchNote>,
+        counts_version: bool,
+    ) -> Edit {
         let mut before = self.base.clone();
         if let Some(before) = &mut before {
             let noted = earlier.and_then(|it| it.edit.before.clone());
@@ -181,6 +192,10 @@ impl PlannedEdit {
         let mut after = ConfigDigests::of(record);
         if self.has_unknowns || after.arguments.is_none() {
             after.arguments.clone_from(&self.arguments);
+        }
+        let is_noted = earlier.and_then(|it| it.edit.after.as_ref()?.version.as_ref());
+        if !counts_version && is_noted.is_none() {
+            after.version = None;
         }
         Edit::between(before, Some(after))
     }

@@ -1,5 +1,7 @@
 //! SHA-256 digests of bytes and of configurations.
 
+mod other_version;
+
 use crate::json::{self, Error};
 use crate::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, PathStep};
 use serde_json::{Map, Value};
@@ -33,7 +35,24 @@ pub fn config_hash(
     block: &Block,
     ignored: &[AttributePath],
 ) -> Result<String, Error> {
+    config_hash_like(config, block, ignored, None)
+}
+
+/// Like [`config_hash`], but with the attributes that a `recorded` object of another version of the
+/// provider has. So an argument that is not set changes nothing, although only one version has it.
+///
+/// # Errors
+/// Fails if a value is unknown or does not match the schema.
+pub fn config_hash_like(
+    config: &Data,
+    block: &Block,
+    ignored: &[AttributePath],
+    recorded: Option<&Value>,
+) -> Result<String, Error> {
     let mut value = block_value(config, block)?;
+    if let Some(recorded) = recorded {
+        other_version::reshape(&mut value, block, recorded);
+    }
     for path in ignored {
         remove(&mut value, &path.0);
     }

@@ -1,6 +1,7 @@
 //! The newest job that has started to apply the whole root, which is stored as `newest.json`.
 
 use crate::Time;
+use crate::branch::SettledLog;
 use serde::{Deserialize, Serialize};
 
 /// The mark by which an older job sees that a newer one has come, even one that changed nothing.
@@ -18,6 +19,9 @@ pub struct NewestJobMark {
     /// The jobs with `-sequence` that have run since then, the lowest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attempts: Vec<UnfinishedJob>,
+    /// The notes of branches in the log that have ended. It is `None` if the log has no notes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settled: Option<SettledLog>,
 }
 
 /// A job that has started and not finished. It is running, has failed or was killed.

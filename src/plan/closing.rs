@@ -75,6 +75,9 @@ pub struct Summary {
     pub calls: usize,
     /// True if some resources can only be determined after an apply.
     pub open: bool,
+    /// True if changes of this checkout may be left out because of other branches.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub waits_for_branches: bool,
     /// True if refreshing was turned off.
     pub refresh_off: bool,
     /// True if the root sets no refresh age, and its reasons mention none.
@@ -165,6 +168,9 @@ impl Summary {
             _ if self.open => "No changes. Which other resources exist is known only after an \
                                apply."
                 .to_owned(),
+            _ if self.waits_for_branches => {
+                "Nothing can be applied now, but changes wait for other branches.".to_owned()
+            }
             _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.refresh_off && self.refreshed > 0 => {
                 format!("{matches} Only data sources were read.")

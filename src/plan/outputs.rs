@@ -1,5 +1,8 @@
 //! Plans the changes to outputs.
 
+pub mod parts;
+
+use parts::{OutputPart, WrittenPart};
 use pravo_model::{Address, Data, Output, Type};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -83,6 +86,13 @@ pub struct OutputChanges {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub typed: Vec<String>,
+    /// For the changed outputs that branches share, the only parts that the apply writes.
+    #[serde(
+        rename = "output_parts",
+        default,
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub parts: BTreeMap<String, Vec<WrittenPart>>,
     /// More about the outputs, for the roots that read them.
     #[serde(skip)]
     pub facts: OutputFacts,
@@ -92,6 +102,21 @@ impl OutputChanges {
     /// Returns the outputs that an apply writes: the changed ones, and those that it only updates.
     pub fn to_write(&self) -> impl Iterator<Item = &String> {
         self.changed.keys().chain(&self.marked).chain(&self.typed)
+    }
+
+    /// Returns the parts that the log names as written. A value that only follows the records is no
+    /// edit, so it stays the work of whoever has edited it last.
+    pub fn edited_parts(&self) -> Vec<OutputPart> {
+        let mut all = Vec::new();
+        for name in self.changed.keys() {
+            let Some(parts) = self.parts.get(name) else {
+                all.push(OutputPart::new(name, &[]));
+                continue;
+            };
+            let edited = parts.iter().filter(|it| it.is_edit);
+            all.extend(edited.map(|it| OutputPart::new(name, &it.keys)));
+        }
+        all
     }
 }
 

@@ -8,7 +8,7 @@ pub use observed_jobs::ObservedJobs;
 use crate::outputs::OutputChanges;
 use crate::reason::Wording;
 use crate::{Change, Reason, Summary};
-use pravo_model::branch::BranchEdits;
+use pravo_model::branch::{BranchEdits, Settlement};
 use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_model::record::{CarriedWrites, KnownEdges};
 use pravo_model::transaction::Commit;
@@ -195,6 +195,9 @@ pub struct DeferredWork {
     /// True if `-skip-unmerged` has left out something that may be work of this checkout.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub waits_for_branches: bool,
+    /// The branches that this waits for, as far as they have names.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub awaited_branches: BTreeSet<String>,
 }
 
 impl DeferredWork {
@@ -333,6 +336,9 @@ pub struct Plan {
     /// The branch with its edits, if the plan was made with `-base` and the branch has a name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub branch: Option<Arc<BranchEdits>>,
+    /// The notes of merged and closed branches that the apply ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settlement: Option<Arc<Settlement>>,
     /// True if the plan changes nothing, but has a condition that only its apply can decide.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_unknown_conditions: bool,

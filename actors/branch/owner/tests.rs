@@ -15,6 +15,7 @@ base     differs differs -              Others Base    Nobody
 base     differs differs edited         Both   Branch  -
 base     differs differs value          Branch Branch  -
 base     differs differs value,edited   Branch Branch  -
+base     differs differs exists,files   Unclear Branch -
 base     same    same    outdated       Others Others  -
 base     same    differs outdated,edited Both  Both    -
 
@@ -27,6 +28,9 @@ outside  differs differs -              Others Others  Nobody
 outside  differs differs edited         Both   Both    -
 outside  differs differs value          Others Others  -
 outside  differs differs value,files    Others Unclear -
+outside  differs differs exists,files   Others Unclear -
+
+closed   differs differs -              -      -       Nobody
 
 unnamed  same    same    -              Nobody Nobody  Nobody
 unnamed  differs differs -              Others Others  Unclear
@@ -58,6 +62,7 @@ fn writer(word: &str) -> Writer {
         "own" => Writer::Own,
         "base" => Writer::Base,
         "outside" => Writer::Outside,
+        "closed" => Writer::Closed,
         "unnamed" => Writer::Unnamed,
         "merged" => Writer::Named(MergeStatus::Merged),
         "unmerged" => Writer::Named(MergeStatus::Unmerged),
@@ -85,6 +90,7 @@ fn evidence(words: &[&str], position: Position) -> Evidence {
         is_edited: has("edited"),
         is_outdated: has("outdated"),
         uses_outside_value: has("value"),
+        may_exist_by_value: has("exists"),
         may_edit_values: has("files"),
     }
 }

@@ -3,7 +3,7 @@
 use super::EvalState;
 use super::diff::declared_node;
 use pravo_model::branch::ConfigDigests;
-use pravo_model::{Address, Data, Mode, hash};
+use pravo_model::{Address, Data, Mode, Record, hash};
 use pravo_plan::Reason;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, DeclaredNode};
@@ -23,8 +23,11 @@ pub(crate) struct NodeDescription {
     /// A digest of its configuration, with the unknown parts, and of all else that the text says.
     pub(crate) digest: String,
     pub(crate) against_record: ConfigMatch,
-    /// The configuration in the form that the note of a branch has.
+    /// The configuration in the form that the note in its record has.
     pub(crate) digests: ConfigDigests,
+    /// The digest of the arguments in the form that its next record has. That differs if the record
+    /// is of a version of the provider with other arguments.
+    pub(crate) next_arguments: String,
     /// True if the arguments have unknown parts.
     pub(crate) has_unknowns: bool,
     /// True if the record is of another version of its provider.
@@ -34,13 +37,25 @@ pub(crate) struct NodeDescription {
 }
 
 impl EvalState {
-    pub(crate) fn describe(&mut self, index: usize) -> NodeDescription {
+    /// Describes a node. `stored` is its record, if the evaluator has only an upgraded copy.
+    pub(crate) fn describe(&mut self, index: usize, stored: Option<&Record>) -> NodeDescription {
         let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         let resource_type = &node.decl.resource_type;
 
         let config = self.config_at(index).unwrap_or(Data::Unknown);
-        let hash = self.hash_of(index, &config).ok().flatten();
+        let next_hash = self.hash_of(index, &config).ok().flatten();
+        let hash = match stored.or(self.record(index)) {
+            Some(record)
+                if *record.origin.provider_version != *graph.version(&resource_type.source) =>
+            {
+                let recorded = record.attributes.value();
+                self.hash_like(index, &config, Some(&recorded))
+                    .ok()
+                    .flatten()
+            }
+            _ => next_hash.clone(),
+        };
         let triggers = self.triggers_at(index).unwrap_or_default();
         let provider = self.provider(&resource_type.provider_key).ok();
         let provider = provider
@@ -78,17 +93,14 @@ impl EvalState {
 
         // No digest of a write-only value may reach a record.
         let without_secrets = || without_write_only(&node.typed.schema.block, config.clone()).0;
-        let arguments = hash
-            .clone()
-            .unwrap_or_else(|| format!("{:?}", without_secrets()));
+        let arguments = |hash: Option<String>| {
+            let text = hash.unwrap_or_else(|| format!("{:?}", without_secrets()));
+            ConfigDigests::of_arguments(now.type_name, &text, now.recorded_lifecycle)
+        };
         let files = self.files.as_ref().filter(|_| node.tracks_files);
         let files = files.and_then(|it| it.digest(&node.tracked_part(&config), &node.typed.kind));
         let digests = ConfigDigests {
-            arguments: Some(ConfigDigests::of_arguments(
-                now.type_name,
-                &arguments,
-                now.recorded_lifecycle,
-            )),
+            arguments: Some(arguments(hash.clone())),
             provider: provider
                 .as_ref()
                 .map(|it| ConfigDigests::of_provider(now.provider_key, it)),
@@ -98,6 +110,7 @@ impl EvalState {
 
         NodeDescription {
             digests,
+            next_arguments: arguments(next_hash),
             has_unknowns: hash.is_none(),
             digest: hash::sha256_hex(format!("{facts:?}").as_bytes()),
             against_record,

@@ -213,6 +213,16 @@ impl EvalState {
         index: usize,
         config: &Data,
     ) -> Result<Option<String>, SpecErrors> {
+        self.hash_like(index, config, None)
+    }
+
+    /// Returns the hash that the version of the provider would give which has `recorded` an object.
+    pub(super) fn hash_like(
+        &self,
+        index: usize,
+        config: &Data,
+        recorded: Option<&serde_json::Value>,
+    ) -> Result<Option<String>, SpecErrors> {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let mut config = Cow::Borrowed(config);
@@ -229,7 +239,8 @@ impl EvalState {
                 && without_write_only(block, Data::clone(&config))
                     .0
                     .is_wholly_known();
-        let hash = is_known.then(|| hash::config_hash(&config, block, &node.ignored));
+        let hash =
+            is_known.then(|| hash::config_hash_like(&config, block, &node.ignored, recorded));
         hash.transpose().map_err(|problem| {
             SpecErrors::one(format!(
                 "{}: {problem}",

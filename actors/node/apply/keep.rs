@@ -185,6 +185,11 @@ impl Run<'_> {
             return self.publish(&object.data).await;
         }
 
+        let carries_writes = self.context.graph.conventions.carries_writes;
+        if let Some(old) = old.filter(|it| carries_writes && only_notes_origin(&record, it)) {
+            record.revision = old.revision;
+        }
+
         let change = &self.work.target.change;
         let action = if change.reasons.contains(&Reason::DependenciesChanged) {
             LoggedAction::Edges
@@ -401,6 +406,18 @@ impl Run<'_> {
         let before = self.recorded().map_or(0, |record| record.revision);
         TouchedNode::new(self.address.clone(), action, before, after)
     }
+}
+
+/// Returns true if a record only gets its first digest, or another version of its provider. Nobody
+/// has edited it then, so the plans of colleagues that read or change it must stay valid.
+fn only_notes_origin(new: &Record, old: &Record) -> bool {
+    let is_upgraded = old.origin.provider_version != new.origin.provider_version
+        && old.config_hash == new.config_hash
+        && old.dependencies == new.dependencies;
+
+    (old.is_taken_over() || is_upgraded)
+        && old.schema_version == new.schema_version
+        && (old.prevent_destroy, old.forget) == (new.prevent_destroy, new.forget)
 }
 
 /// Returns true if two records differ only in when they were written.

@@ -5,12 +5,16 @@ use super::ApplyRun;
 use super::updates::has_other_apply;
 use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
-use crate::planner::gather::recorded_outputs;
+use crate::planner::gather::outputs::{recorded_output, recorded_outputs};
 use crate::run::RunError;
-use pravo_model::{Address, Diagnostic, Event, Mode, Output, OutputEdits, Outputs, json};
+use pravo_model::{Address, Data, Diagnostic, Event, Mode, Output, Outputs, json};
 use pravo_plan::OutputValue;
+use pravo_plan::outputs::parts::{self, WrittenPart};
 use pravo_spec::OutputDecl;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+/// The outputs that an apply writes. Those that it removes have no value.
+type NewValues = BTreeMap<String, Option<OutputValue>>;
 
 impl ApplyRun<'_> {
     /// Records the outputs that the plan changes, as far as this apply has come.
@@ -20,16 +24,96 @@ impl ApplyRun<'_> {
         } else {
             self.changed().await?
         };
-        let outputs = self.context.locker.state().merge_outputs(&changes).await?;
+        let state = self.context.locker.state();
+        let (outputs, overtaken) = state
+            .update_outputs(|it| self.write_into(it, &changes))
+            .await?;
+
+        for name in &overtaken {
+            let name = self.context.graph.spelling.syntax.output_name(name);
+            self.warn(format!(
+                "the output {name} is left to the next apply of main, because another apply has \
+                 changed the same value since this plan was made"
+            ));
+        }
 
         // Of two applies that change inputs of one output, at least the later one sees the other.
-        self.warn_if_outdated(&changes).await?;
+        let is_whole = |name: &str| {
+            let parts = self.plan.outputs.parts.get(name);
+            parts.is_none_or(|parts| parts.iter().any(|it| it.keys.is_empty()))
+        };
+        let written = changes
+            .iter()
+            .filter(|(_, value)| value.is_some())
+            .map(|(it, _)| it.as_str());
+        let written = written.filter(|it| is_whole(it) && !overtaken.contains(*it));
+        self.warn_if_outdated(written.collect()).await?;
         Ok(outputs)
+    }
+
+    /// Gives the current outputs their new values. Returns those of which another apply has changed
+    /// a part that this one was to write beside other branches. That part stays as it is.
+    fn write_into(
+        &self,
+        outputs: &mut Outputs,
+        new: &NewValues,
+    ) -> Result<BTreeSet<String>, RunError> {
+        let mut overtaken = BTreeSet::new();
+        for (name, new) in new {
+            let mut value = new.clone();
+            if let Some(parts) = self.plan.outputs.parts.get(name) {
+                let current = outputs
+                    .0
+                    .get(name)
+                    .map(|it| recorded_output(name, it))
+                    .transpose()?;
+                let expected = self
+                    .plan
+                    .outputs
+                    .changed
+                    .get(name)
+                    .and_then(|it| it.before.as_ref());
+
+                let is_free = |part: &&WrittenPart| {
+                    let at = |value| parts::value_at(value, &part.keys);
+                    let found = at(current.as_ref().map(|it| &it.value));
+                    found == at(expected) || found == at(new.as_ref().map(|it| &it.value))
+                };
+                let (free, taken): (Vec<_>, Vec<_>) = parts.iter().partition(is_free);
+                overtaken.extend(taken.first().map(|_| name.clone()));
+                value = parts::merged(current.as_ref(), new.as_ref(), free);
+            }
+
+            match value {
+                Some(value) => outputs.0.insert(name.clone(), recordable(name, &value)?),
+                None => outputs.0.remove(name),
+            };
+        }
+        Ok(overtaken)
+    }
+
+    /// Returns true if all is known that the plan writes of an output.
+    fn is_known(&self, name: &str, output: &OutputValue) -> bool {
+        let is_known =
+            |keys| parts::value_at(Some(&output.value), keys).is_none_or(Data::is_wholly_known);
+        match self.plan.outputs.parts.get(name) {
+            Some(parts) => {
+                output.value != Data::Unknown && parts.iter().all(|it| is_known(&it.keys))
+            }
+            None => output.value.is_wholly_known(),
+        }
+    }
+
+    fn warn(&self, text: String) {
+        self.context.progress.emit(Event::Diagnosed {
+            addr: None,
+            diagnostic: Diagnostic::warning(text),
+        });
     }
 
     /// Warns of the written outputs that also read a resource which another apply has changed since
     /// this one read it.
-    async fn warn_if_outdated(&self, written: &OutputEdits) -> Result<(), RunError> {
+    async fn warn_if_outdated(&self, written: BTreeSet<&str>) -> Result<(), RunError> {
         let (graph, state) = (&self.context.graph, self.context.locker.state());
         let own = HashSet::<&Address>::from_iter(self.tasks.iter().map(|it| &it.address));
         let other_inputs = |output: &OutputDecl| {
@@ -38,7 +122,7 @@ impl ApplyRun<'_> {
             Vec::from_iter(indexes.filter(|it| graph.nodes[*it].decl.mode == Mode::Managed))
         };
         let outputs = graph.outputs.iter();
-        let outputs = outputs.filter(|it| written.set.contains_key(it.address.as_str()));
+        let outputs = outputs.filter(|it| written.contains(it.address.as_str()));
         let outputs = Vec::from_iter(outputs.map(|it| (it.address.as_str(), other_inputs(it))));
 
         let inputs = BTreeSet::from_iter(outputs.iter().flat_map(|(_, inputs)| inputs).copied());
@@ -68,17 +152,14 @@ impl ApplyRun<'_> {
                 graph.spelling.syntax.output_name(name),
                 graph.list(inputs.iter().map(|it| graph.graph.address(*it))),
             );
-            self.context.progress.emit(Event::Diagnosed {
-                addr: None,
-                diagnostic: Diagnostic::warning(text),
-            });
+            self.warn(text);
         }
         Ok(())
     }
 
     /// Returns the outputs that a destroy removes: all of them if everything is gone, and else
     /// those that read a destroyed resource.
-    fn destroyed(&self) -> OutputEdits {
+    fn destroyed(&self) -> NewValues {
         let all_gone = self.unfinished().next().is_none();
         let tasks = self.tasks.iter();
         let gone: HashSet<&Address> = tasks
@@ -91,17 +172,12 @@ impl ApplyRun<'_> {
             .map(|output| output.address.as_str())
             .collect();
         let names = self.plan.outputs.changed.keys();
-        OutputEdits {
-            removed: names
-                .filter(|name| all_gone || readers.contains(name.as_str()))
-                .cloned()
-                .collect(),
-            ..OutputEdits::default()
-        }
+        let removed = names.filter(|name| all_gone || readers.contains(name.as_str()));
+        removed.map(|name| (name.clone(), None)).collect()
     }
 
-    async fn changed(&self) -> Result<OutputEdits, RunError> {
-        let mut changes = OutputEdits::default();
+    async fn changed(&self) -> Result<NewValues, RunError> {
+        let mut changes = NewValues::new();
         if self.plan.outputs.to_write().next().is_none() {
             return Ok(changes);
         }
@@ -115,9 +191,11 @@ impl ApplyRun<'_> {
             let readiness = readiness.get(name.as_str()).copied();
             match (values.remove(name), readiness) {
                 (_, Some(Readiness::Waits)) => {}
-                (None, _) if self.later.is_empty() => changes.removed.push(name.clone()),
-                (Some(Ok(value)), _) if value.value.is_wholly_known() => {
-                    changes.set.insert(name.clone(), recordable(name, &value)?);
+                (None, _) if self.later.is_empty() => {
+                    changes.insert(name.clone(), None);
+                }
+                (Some(Ok(value)), _) if self.is_known(name, &value) => {
+                    changes.insert(name.clone(), Some(value));
                 }
                 (Some(Err(errors)), None | Some(Readiness::Final)) => return Err(errors.into()),
                 // It keeps its old value.

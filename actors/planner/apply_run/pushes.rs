@@ -120,7 +120,7 @@ async fn applies_after(context: &RunContext, start: &str) -> Result<Vec<Transact
 
 fn is_of_branch(transaction: &Transaction, own: &BranchEdits) -> bool {
     let applied = transaction.branch.as_ref();
-    applied.is_some_and(|it| it.branch == own.branch)
+    applied.is_some_and(|it| it.branch.is_same_request(&own.branch))
 }
 
 pub(super) fn commit_of(transaction: &Transaction) -> Option<&str> {

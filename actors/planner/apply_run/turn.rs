@@ -9,6 +9,7 @@ mod preview;
 pub use preview::PreviewedTurn;
 
 use super::since_saved::PlannedCommit;
+use crate::branch::refuse_undoing_branches;
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
@@ -135,6 +136,9 @@ pub(super) async fn take(
     let Some(job_order) = context.job_order() else {
         return Ok(ApplyTurn::Whole);
     };
+    if !job_order.trunk.allows_older {
+        refuse_undoing_branches(plan)?;
+    }
     if let Some(sentence) = &plan.seen.undone {
         return Err(older_commit(sentence.clone()));
     }

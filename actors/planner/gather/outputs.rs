@@ -1,6 +1,6 @@
 //! Finds the outputs that a plan changes.
 
-use crate::branch::{Branch, Scope};
+use crate::branch::{Branch, Foreign, Scope};
 use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
@@ -9,8 +9,9 @@ use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
-use pravo_model::{Address, Outputs, Type, json};
+use pravo_model::{Address, Data, Output, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
+use pravo_plan::outputs::parts::{self, WrittenPart};
 use pravo_plan::saved::Selection;
 use pravo_plan::{Action, OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
@@ -24,14 +25,31 @@ struct Differences {
     typed: Vec<String>,
     /// The planned types of all outputs that have one.
     types: BTreeMap<String, Type>,
+    shares: Shares,
 }
 
-/// Returns the changes, and the outputs that are held because they wait for an undecided part.
+/// The share of a checkout in the outputs that other branches write too.
+#[derive(Default)]
+struct Shares {
+    parts: BTreeMap<String, Vec<WrittenPart>>,
+    withheld: BTreeMap<String, Foreign>,
+}
+
+/// What a plan does to the outputs, and what it leaves.
+pub(in crate::planner) struct PlannedOutputs {
+    pub(in crate::planner) changes: OutputChanges,
+    /// The outputs that wait for an undecided part.
+    pub(in crate::planner) held: Vec<Address>,
+    /// The outputs with a change that would undo the work of others.
+    pub(in crate::planner) withheld: BTreeMap<String, Foreign>,
+}
+
+/// Finds the changes of the outputs.
 pub(in crate::planner) async fn find(
     context: &RunContext,
     results: &PlanResults,
     options: &Options,
-) -> Result<(OutputChanges, Vec<Address>), RunError> {
+) -> Result<PlannedOutputs, RunError> {
     let graph = &context.graph;
     let mut found = compare(context, results, options).await?;
     let held = if options.destroys() {
@@ -40,13 +58,23 @@ pub(in crate::planner) async fn find(
         hold(graph, results, options, &mut found.changes)
     };
 
-    let outputs = OutputChanges {
+    let Shares {
+        mut parts,
+        withheld,
+    } = found.shares;
+    parts.retain(|name, _| found.changes.contains_key(name));
+    let changes = OutputChanges {
+        parts,
         facts: facts(graph, results, &found.changes, &held, found.types),
         changed: found.changes,
         marked: found.marked,
         typed: found.typed,
     };
-    Ok((outputs, held))
+    Ok(PlannedOutputs {
+        changes,
+        held,
+        withheld,
+    })
 }
 
 /// Compares the recorded outputs with those that the plan leads to.
@@ -101,7 +129,7 @@ async fn compare(
     let mut selected = BTreeMap::new();
     for (index, output) in graph.outputs.iter().enumerate() {
         let is_selected = match (branch, &changed) {
-            (Some(branch), _) => is_of_branch(output, branch, context, results),
+            (Some(branch), _) => is_of_branch(output, branch, context, results, options),
             (None, Some(changed)) => is_of_selection(output, changed, graph, results).await?,
             (None, None) => !reads_left_out(output, results),
         };
@@ -128,11 +156,26 @@ async fn compare(
         };
 
         // The new text of an output need not fit a record that is left out.
-        if value.is_err() && branch.is_none() && reads_left_out(output, results) {
+        let may_not_fit = match branch {
+            Some(_) => lacks_values(output, context, results),
+            None => reads_left_out(output, results),
+        };
+        if value.is_err() && may_not_fit {
             wanted.extend(recorded.get(&name).map(|old| (name, old.clone())));
         } else {
             wanted.insert(name, value?);
         }
+    }
+
+    let mut shares = Shares::default();
+    if let Some(branch) = branch {
+        let stays_unknown = |name: &str| {
+            let output = selected.get(name);
+            output.is_some_and(|it| {
+                lacks_values(it, context, results) && !reads_planned(it, graph, results)
+            })
+        };
+        shares = keep_work_of_others(branch, &recorded, &mut wanted, stays_unknown);
     }
 
     // Nobody has edited such an output, so it is no change. A take-over can only guess the marks.
@@ -168,7 +211,37 @@ async fn compare(
         marked,
         typed,
         types,
+        shares,
     })
+}
+
+/// Puts the parts that other branches own back into the `wanted` outputs, and also the unknown parts
+/// of each output that no apply of this plan makes known.
+fn keep_work_of_others(
+    branch: &Branch,
+    recorded: &BTreeMap<String, OutputValue>,
+    wanted: &mut BTreeMap<String, OutputValue>,
+    stays_unknown: impl Fn(&str) -> bool,
+) -> Shares {
+    let mut shares = Shares::default();
+    for name in output_changes(recorded, wanted).into_keys() {
+        let (was, planned) = (recorded.get(&name), wanted.remove(&name));
+        let mut share = branch.share_of_output(&name, was, planned.as_ref());
+        if stays_unknown(&name) {
+            let value = planned.as_ref().map(|it| &it.value);
+            share
+                .parts
+                .retain(|it| parts::value_at(value, &it.keys).is_none_or(Data::is_wholly_known));
+        }
+
+        let merged = parts::merged(was, planned.as_ref(), &share.parts);
+        wanted.extend(merged.map(|it| (name.clone(), it)));
+        shares
+            .withheld
+            .extend(share.withheld.map(|it| (name.clone(), it)));
+        shares.parts.insert(name, share.parts);
+    }
+    shares
 }
 
 /// Returns true if an output belongs to the part that `-base` or `-skip-unmerged` selects.
@@ -177,20 +250,32 @@ fn is_of_branch(
     branch: &Branch,
     context: &RunContext,
     results: &PlanResults,
+    options: &Options,
 ) -> bool {
     let name = output.address.as_str();
-    let mut read = output.dependencies.iter();
     match &branch.scope {
         Scope::Edits(_) => {
-            let mut read = read.filter_map(|it| context.graph.index(it));
-            branch.outputs.contains(name) || read.any(|index| results.entries.get(index).is_some())
+            branch.outputs.contains(name) || reads_planned(output, &context.graph, results)
         }
-        Scope::Merged(scope) if branch.is_targeted_output(scope, name) => true,
-        Scope::Merged(_) => {
-            let has_values = |it| !results.left_out.contains(it) || results.stands_in(context, it);
-            !branch.is_foreign_output(name) && read.all(has_values)
+        Scope::Merged(scope) => {
+            matches!(options.selection, Selection::All)
+                || branch.is_targeted_output(scope, name)
+                || !lacks_values(output, context, results)
         }
     }
+}
+
+fn reads_planned(output: &OutputDecl, graph: &ResourceGraph, results: &PlanResults) -> bool {
+    let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
+    read.any(|index| results.entries.get(index).is_some())
+}
+
+/// Returns true if an output reads a node that `-skip-unmerged` leaves out, and whose record does
+/// not stand in for it.
+fn lacks_values(output: &OutputDecl, context: &RunContext, results: &PlanResults) -> bool {
+    let scope = context.findings.branch.as_ref().map(|it| &it.scope);
+    let lacks_value = |it| results.left_out.contains(it) && !results.stands_in(context, it);
+    matches!(scope, Some(Scope::Merged(_))) && output.dependencies.iter().any(lacks_value)
 }
 
 /// Returns true if a plan with `-target` or `-exclude` writes an output: if it reads only what is
@@ -302,19 +387,20 @@ fn facts(
 pub(crate) fn recorded_outputs(
     outputs: Option<&Outputs>,
 ) -> Result<BTreeMap<String, OutputValue>, RunError> {
-    let mut recorded = BTreeMap::new();
-    for (name, output) in outputs.map(|it| &it.0).into_iter().flatten() {
-        let value = json::from_plain(&output.value).map_err(|problem| {
-            RunError::failed(format!("the recorded output {name}: {problem}"))
-        })?;
-        recorded.insert(
-            name.clone(),
-            OutputValue {
-                value,
-                sensitive: output.sensitive,
-                kind: output.kind.clone(),
-            },
-        );
-    }
-    Ok(recorded)
+    let all = outputs.map(|it| &it.0).into_iter().flatten();
+    all.map(|(name, output)| Ok((name.clone(), recorded_output(name, output)?)))
+        .collect()
+}
+
+pub(in crate::planner) fn recorded_output(
+    name: &str,
+    output: &Output,
+) -> Result<OutputValue, RunError> {
+    let value = json::from_plain(&output.value)
+        .map_err(|problem| RunError::failed(format!("the recorded output {name}: {problem}")))?;
+    Ok(OutputValue {
+        value,
+        sensitive: output.sensitive,
+        kind: output.kind.clone(),
+    })
 }

@@ -1,6 +1,5 @@
 //! Finds the work that a plan leaves to a later plan.
 
-use crate::branch::Foreign;
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::graph::undecided::{path_of, prefixes};
@@ -23,6 +22,7 @@ pub(super) async fn find(
     results: &PlanResults,
     options: &Options,
     held_outputs: Vec<Address>,
+    awaited_branches: Option<BTreeSet<String>>,
 ) -> Result<DeferredWork, RunError> {
     let graph = &context.graph;
     let held_nodes = results.held.difference(&results.left_out).cloned();
@@ -57,10 +57,8 @@ pub(super) async fn find(
             RunGoal::Destroy | RunGoal::RefreshOnly => Vec::new(),
         },
         left_out: results.left_out.iter().cloned().collect(),
-        waits_for_branches: context.findings.branch.as_ref().is_some_and(|branch| {
-            let mut left = results.foreign.values().chain(branch.values_left_alone());
-            left.any(Foreign::may_be_work)
-        }),
+        waits_for_branches: awaited_branches.is_some(),
+        awaited_branches: awaited_branches.unwrap_or_default(),
     })
 }
 

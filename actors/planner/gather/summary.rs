@@ -37,6 +37,7 @@ pub(super) fn count(
         blast_radius: work.blast_radius,
         open: !work.postponed.open.is_empty(),
         left: left(graph, results, input, &work.postponed),
+        waits_for_branches: work.postponed.waits_for_branches,
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == RunGoal::RefreshOnly,
         lacks_refresh_age: *graph.default_age == Age::Always
@@ -123,7 +124,7 @@ pub(super) fn count(
     let branch = context.findings.branch.as_ref();
     let is_loop = |address: &&Address| !input.destroys() && !is_counted(address);
     summary.left_out += results.unselected().filter(is_loop).count();
-    summary.left_out += branch.map_or(0, |it| it.values_left_alone().count());
+    summary.left_out += branch.map_or(0, |it| it.count_values_left_alone());
     summary
 }
 

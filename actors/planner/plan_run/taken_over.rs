@@ -54,7 +54,12 @@ impl PlanRun<'_> {
             match (differs, outside_value) {
                 (Some(false), _) => {}
                 (Some(true), Some(value)) if scope.is_current => {
-                    return Err(branch.unclear_value(&address, &value, &Foreign::OF_UNKNOWN));
+                    return Err(branch.unclear_value(
+                        scope,
+                        &address,
+                        &value,
+                        &Foreign::OF_UNKNOWN,
+                    ));
                 }
                 (None, _) if !is_destroyed => {
                     let text = format!(

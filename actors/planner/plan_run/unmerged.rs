@@ -5,16 +5,33 @@
 //! so the repeated plans come to an end.
 
 use super::PlanRun;
-use crate::branch::{Branch, Foreign, MergedScope};
+use crate::branch::{Branch, Cause, Foreign, MergedScope, Scope};
 use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
+use pravo_model::branch::Settlement;
 use pravo_model::{Address, Mode};
-use pravo_plan::Reason;
 use pravo_plan::coverage::{Outside, Verdict};
 use pravo_plan::saved::{Selection, reversed};
+use pravo_plan::{Plan, Reason};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-impl PlanRun<'_> {
+/// What a plan of main means for the notes of branches.
+pub(super) struct CheckedNotes<'a> {
+    branch: &'a Branch,
+    /// The work of open branches that only its changes show, if it does not leave that alone.
+    undone: BTreeMap<Address, Foreign>,
+    settlement: Option<Settlement>,
+}
+
+impl CheckedNotes<'_> {
+    pub(super) fn add_to(self, plan: &mut Plan) {
+        self.branch.note_undone_nodes(plan, &self.undone);
+        plan.settlement = self.settlement.map(Arc::new);
+    }
+}
+
+impl<'a> PlanRun<'a> {
     /// Leaves out the work of others, all that can't be planned without it, and all that the user
     /// has not selected.
     ///
@@ -72,11 +89,12 @@ impl PlanRun<'_> {
                 }
 
                 let has_change = self.is_resource(node) && branch.differs(node);
-                let left = if has_change {
-                    Foreign::WAITS
+                let cause = if has_change {
+                    Cause::Waits
                 } else {
-                    Foreign::FOLLOWS
+                    Cause::Follows
                 };
+                let left = self.results.foreign[&needed].with_cause(cause);
                 self.results.foreign.insert(node.clone(), left);
                 open.push(node.clone());
             }
@@ -120,11 +138,41 @@ impl PlanRun<'_> {
         if matches!(self.options.selection, Selection::Only(_)) {
             self.refuse_conflicts(branch, ties.iter().map(|it| &it.other).collect())?;
         }
-        let waiting = BTreeMap::from_iter(ties.into_iter().map(|it| (it.changed, Foreign::WAITS)));
+        let waiting = BTreeMap::from_iter(ties.into_iter().map(|tie| {
+            let awaited = self.results.foreign.get(&tie.other);
+            let awaited = awaited.unwrap_or(&Foreign::OF_UNKNOWN);
+            (tie.changed, awaited.with_cause(Cause::Waits))
+        }));
         if waiting.is_empty() {
             self.settle_unclear(branch, scope).await?;
         }
         Ok(waiting)
+    }
+
+    /// Compares the planned changes with the notes of branches, unless the plan has `-base`.
+    pub(super) async fn check_notes(&self) -> Result<Option<CheckedNotes<'a>>, RunError> {
+        let findings = &self.context.findings;
+        let Some(branch) = findings.branch.as_ref().or(findings.open_branches.as_ref()) else {
+            return Ok(None);
+        };
+        let Scope::Merged(scope) = &branch.scope else {
+            return Ok(None);
+        };
+
+        let mut undone = BTreeMap::new();
+        let mut found = &self.results.foreign;
+        if findings.branch.is_none() {
+            undone = self.undone_work_of_branches(branch, scope).await?;
+            found = &undone;
+        }
+
+        let is_whole = matches!(self.options.selection, Selection::All);
+        let log_start = self.jobs.log_start.as_deref().filter(|_| is_whole);
+        Ok(Some(CheckedNotes {
+            branch,
+            settlement: log_start.and_then(|it| branch.settlement(scope, found, it)),
+            undone,
+        }))
     }
 
     /// Returns the resources whose planned changes would undo a branch, with the data sources that
@@ -187,7 +235,8 @@ impl PlanRun<'_> {
         let readers = readers
             .into_iter()
             .filter(|it| is_needed[*it] && !is_selected);
-        found.extend(readers.map(|it| (address(it).clone(), Foreign::FOLLOWS)));
+        let follows = Foreign::OF_UNKNOWN.with_cause(Cause::Follows);
+        found.extend(readers.map(|it| (address(it).clone(), follows.clone())));
         Ok(found)
     }
 

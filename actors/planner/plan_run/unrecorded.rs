@@ -36,8 +36,8 @@ impl PlanRun<'_> {
         let (graph, results) = (&self.context.graph, &self.results);
 
         // The same error comes again, and is reported, when the plan is put together.
-        let Ok((outputs, _)) = gather::outputs::find(self.context, results, &self.options).await
-        else {
+        let found = gather::outputs::find(self.context, results, &self.options).await;
+        let Ok(outputs) = found.map(|it| it.changes) else {
             return Vec::new();
         };
 

@@ -8,8 +8,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// The flags of `apply` that mean nothing for a saved plan.
-const FOR_NEW_PLANS: [&str; 9] = [
+const FOR_NEW_PLANS: [&str; 10] = [
     "base",
+    "closed",
     "destroy",
     "full",
     "minimal_refresh",
@@ -83,6 +84,9 @@ pub(crate) struct ScopeFlags {
     #[arg(long, conflicts_with_all = ["base", "destroy", "refresh_only"])]
     #[arg(help_heading = SELECTING)]
     skip_unmerged: bool,
+    /// With --skip-unmerged: this branch has ended, so its work follows main; may be repeated
+    #[arg(long, value_name = "NAME", help_heading = SELECTING)]
+    closed: Vec<String>,
     /// The flags that select a part.
     #[command(flatten)]
     part: SelectionFlags,
@@ -407,6 +411,7 @@ impl ScopeFlags {
         options.selection = self.part.selection();
         options.base = self.base.clone();
         options.skip_unmerged = self.skip_unmerged;
+        options.closed = self.closed.clone();
         options
     }
 }

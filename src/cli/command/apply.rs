@@ -246,12 +246,15 @@ fn succeeded(
     Ok(Code::Done)
 }
 
-/// Returns the failure for a saved plan that has left work. Exit code 0 means that all is done.
+/// Returns the failure for a plan that has left work. Exit code 0 means that all is done.
 fn failure_for_left_work(applied: &Applied) -> Option<Failure> {
-    let mut failure = Failure::new(format!(
-        "this plan could not know all the work: {}; plan again with the same flags, and apply that",
-        applied.left.as_ref()?
-    ));
+    let mut failure = Failure::new(match &applied.left {
+        Some(left) => format!(
+            "this plan could not know all the work: {left}; plan again with the same flags, and \
+             apply that"
+        ),
+        None => applied.waits_for_branches.clone()?,
+    });
     failure.code = Code::Stale;
     Some(failure)
 }

@@ -188,7 +188,11 @@ impl PlanDocument {
         let Some(review) = &self.review else {
             facts.extend(needed.map(|demand| ("Needs", demand.to_string())));
             facts.extend(self.id.clone().map(|id| ("Stored as", id)));
-            facts.extend(self.apply_command.clone().map(|it| ("Apply with", it)));
+
+            // The workflow of a pull request applies its plan, and says how.
+            let is_by_hand = self.plan().header.branch.is_none();
+            let command = self.apply_command.clone().filter(|_| is_by_hand);
+            facts.extend(command.map(|it| ("Apply with", it)));
             return facts;
         };
 

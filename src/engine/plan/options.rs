@@ -43,6 +43,9 @@ pub struct PlanOptions {
     /// `-skip-unmerged` does. The resources that [`Selection::Only`] names are taken back from
     /// them.
     pub skip_unmerged: bool,
+    /// The branches that have ended, merged or not, as `-closed` names them. With `skip_unmerged`,
+    /// their work follows the checkout like any other.
+    pub closed: Vec<String>,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
@@ -93,6 +96,7 @@ impl Default for PlanOptions {
             selection: Selection::All,
             base: None,
             skip_unmerged: false,
+            closed: Vec::new(),
             policies: Vec::new(),
             lock_timeout: Duration::ZERO,
             family_timeout: FAMILY_TIMEOUT,
@@ -127,6 +131,12 @@ impl PlanOptions {
             ));
         }
 
+        if !self.closed.is_empty() && !self.skip_unmerged {
+            return Err(Error::failed(
+                "-closed needs -skip-unmerged, which spares all other branches",
+            ));
+        }
+
         let asks_for_changes = self.destroy || self.full || !self.replace.is_empty();
         let is_of_commit = self.base.is_some() || self.sequence.is_some();
         if self.refresh_only
@@ -144,7 +154,9 @@ impl PlanOptions {
     pub(crate) fn branch_part(&self) -> Option<BranchPart<'_>> {
         match &self.base {
             Some(reference) => Some(BranchPart::EditsSince(reference)),
-            None => self.skip_unmerged.then_some(BranchPart::Merged),
+            None => self
+                .skip_unmerged
+                .then_some(BranchPart::Merged(&self.closed)),
         }
     }
 

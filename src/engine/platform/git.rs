@@ -53,6 +53,7 @@ pub(crate) struct Git {
     cache: Arc<GitCache>,
     /// The input files of the command, which a snapshot shares with the checkout.
     files: InputFiles,
+    fetches_files: bool,
 }
 
 impl Git {
@@ -67,6 +68,7 @@ impl Git {
             variables: variables_for(root, platform),
             cache: Arc::clone(&platform.git_cache),
             files: files.clone(),
+            fetches_files: false,
         }
     }
 
@@ -126,6 +128,15 @@ impl Git {
         !tips.is_empty() && self.text(&search).is_ok() && is_unknown_here()
     }
 
+    /// Returns git with the right to fetch the files that a partial clone lacks. It has no such
+    /// right otherwise, since it would also ask the server for each commit that it does not know.
+    fn fetching_files(&self) -> Self {
+        Self {
+            fetches_files: true,
+            ..self.clone()
+        }
+    }
+
     /// Returns true if the clone lacks older commits.
     ///
     /// # Errors
@@ -134,7 +145,7 @@ impl Git {
         Ok(self.text(&["rev-parse", "--is-shallow-repository"])?.trim() == "true")
     }
 
-    /// Returns a command that changes nothing in the repository, and fetches nothing.
+    /// Returns a command that changes neither the files nor the references of the repository.
     fn command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command
@@ -142,8 +153,12 @@ impl Git {
             .current_dir(&self.directory)
             .env_clear()
             .envs(self.variables.iter().cloned())
-            .env("GIT_NO_LAZY_FETCH", "1")
             .stdin(Stdio::null());
+        if self.fetches_files {
+            command.env("GIT_TERMINAL_PROMPT", "0");
+        } else {
+            command.env("GIT_NO_LAZY_FETCH", "1");
+        }
         command
     }
 
@@ -212,7 +227,8 @@ impl Git {
             "--ignore-submodules=untracked",
             "-z",
         ];
-        self.names(&[&diff, commits, &["--"]].concat())
+        self.fetching_files()
+            .names(&[&diff, commits, &["--"]].concat())
     }
 }
 

@@ -1,22 +1,24 @@
-//! Evaluates a checkout with the records, for a plan with `-base` or `-skip-unmerged`.
+//! Evaluates a checkout with the records, to tell its own work from that of other branches.
 
 use super::commits::{self, SECRETS_FILE};
 use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{MergeBase, Snapshot, checkout_of};
-use pravo_actors::applied_records;
 use pravo_actors::branch::{
-    Branch, BranchComparison, ChangedFiles, CommitConfig, ConfigRole, MainCheckout, OutsideValues,
-    Recorded,
+    Branch, BranchComparison, ChangedFiles, CommitConfig, ComparedRecords, ConfigRole,
+    MainCheckout, OutsideValues, Recorded,
 };
+use pravo_actors::{PluginInfo, Processes, applied_records};
 use pravo_model::branch::BranchName;
+use pravo_model::policy::Policies;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
-use pravo_model::{Diagnostic, Mode, Outputs};
+use pravo_model::{Diagnostic, Mode, NewestJobMark, Outputs};
+use pravo_plan::saved::Selection;
 use pravo_spec::{CachedConfig, Specified};
-use pravo_store::Records;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The part of a root that git selects for a plan.
@@ -24,48 +26,145 @@ use std::sync::Arc;
 pub(crate) enum BranchPart<'a> {
     /// The edits since the checkout has left this branch.
     EditsSince(&'a str),
-    /// All but the work of branches that are not merged.
-    Merged,
+    /// All but the work of branches that are neither merged nor among these closed ones.
+    Merged(&'a [String]),
+}
+
+/// The installed providers, which may have to upgrade records for the comparison.
+pub(super) type Providers<'a> = (&'a BTreeMap<String, PluginInfo>, &'a Processes);
+
+/// The parts of a state that a checkout is compared with.
+struct Compared {
+    records: ComparedRecords,
+    outputs: Outputs,
+    policies: Policies,
+    newest: NewestJobMark,
+}
+
+impl Compared {
+    fn read(pending_run: &PendingRun<'_>, policies: Policies) -> Result<Self, Error> {
+        let (context, state) = (pending_run.context, &pending_run.opened.state);
+        let loaded = &pending_run.loaded;
+        let outputs = match loaded.outputs() {
+            Some(outputs) => outputs.cloned(),
+            None => context.wait(state.outputs())?,
+        };
+
+        // A job outside of git has not read the mark.
+        let newest = match loaded.newest() {
+            Some(newest) if context.holder().commit.is_some() => newest.clone(),
+            _ => context.wait(state.newest())?,
+        };
+        Ok(Self {
+            records: ComparedRecords::new(applied_records(&loaded.records)),
+            outputs: outputs.unwrap_or_default(),
+            policies,
+            newest,
+        })
+    }
+
+    fn upgrade(
+        &mut self,
+        pending_run: &PendingRun<'_>,
+        providers: Providers<'_>,
+    ) -> Result<(), Error> {
+        let (installed, processes) = providers;
+
+        // A process that was started early belongs to the actors.
+        let mut processes = processes.clone();
+        processes.early = Default::default();
+        let upgrade = self
+            .records
+            .upgrade(installed, &processes, &pending_run.spelling);
+        pending_run.context.wait(upgrade)
+    }
+
+    fn recorded<'a>(&'a self, pending_run: &'a PendingRun<'_>) -> Recorded<'a> {
+        Recorded {
+            state: &pending_run.opened.state,
+            records: &self.records.stored,
+            outputs: &self.outputs,
+            policies: &self.policies,
+            newest: &self.newest,
+        }
+    }
 }
 
 /// Finds a part. The specification is left as it is for the plan.
 ///
 /// # Errors
 /// Fails if git can't tell the part, or if others have changed what a branch edits.
-pub(super) fn find(pending_run: &PendingRun<'_>, part: BranchPart<'_>) -> Result<Branch, Error> {
-    let state = &pending_run.opened.state;
-    let outputs = match pending_run.loaded.outputs() {
-        Some(outputs) => outputs.cloned(),
-        None => pending_run.context.wait(state.outputs())?,
-    };
-    let outputs: Outputs = outputs.unwrap_or_default();
-    let recorded = Recorded {
-        state,
-        records: &applied_records(&pending_run.loaded.records),
-        outputs: &outputs,
-        policies: &pending_run.policies,
-    };
+pub(super) fn find(
+    pending_run: &PendingRun<'_>,
+    part: BranchPart<'_>,
+    providers: Providers<'_>,
+) -> Result<Branch, Error> {
+    let context = pending_run.context;
+    let mut compared = Compared::read(pending_run, pending_run.policies.clone())?;
+    let upgraded = compared.upgrade(pending_run, providers);
 
     match part {
-        BranchPart::EditsSince(reference) => find_edits(pending_run, recorded, reference),
-        BranchPart::Merged => find_merged_work(pending_run, recorded),
+        BranchPart::EditsSince(reference) => {
+            upgraded?;
+            find_edits(pending_run, &compared, reference)
+        }
+        // Main plans all nodes anyway, and its configured providers upgrade the records for that.
+        BranchPart::Merged(closed) => {
+            let Some(top) =
+                checkout_of(&context.root).filter(|_| context.holder().commit.is_some())
+            else {
+                return Err(Error::failed(
+                    "-skip-unmerged needs a git checkout with a commit, to tell which branches are \
+                     merged; run it in a clone of the main branch",
+                ));
+            };
+            let is_shallow = context.git().is_shallow();
+            let checkout = MainCheckout {
+                closed: closed.iter().cloned().collect(),
+                is_shallow: is_shallow.map_err(|it| format!("-skip-unmerged: {it}"))?,
+                selection: pending_run.options.selection.clone(),
+                ..main_checkout(context, top)
+            };
+            find_merged_work(pending_run, &compared, checkout)
+        }
     }
 }
 
-fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Result<Branch, Error> {
-    let context = pending_run.context;
-    let (Some(commit), Some(top)) = (context.holder().commit, checkout_of(&context.root)) else {
-        return Err(Error::failed(
-            "-skip-unmerged needs a git checkout with a commit, to tell which branches are merged; \
-             run it in a clone of the main branch",
-        ));
-    };
+/// Finds the work of unmerged branches for a plan that does not leave it out. Returns `None` if no
+/// branch has written the state.
+///
+/// # Errors
+/// Fails if the state can't be read.
+pub(super) fn find_open(
+    pending_run: &PendingRun<'_>,
+    providers: Providers<'_>,
+) -> Result<Option<Branch>, Error> {
+    let (context, loaded) = (pending_run.context, &pending_run.loaded);
+    let has_logged_notes = loaded.newest().is_some_and(|it| it.settled.is_some());
+    if !has_logged_notes && loaded.records.values().all(|it| it.branch_note().is_none()) {
+        return Ok(None);
+    }
+
+    let policies = context.wait(pending_run.opened.state.policies())?;
+    let mut compared = Compared::read(pending_run, policies)?;
+    // The plan itself reports a record that can't be upgraded.
+    compared.upgrade(pending_run, providers).ok();
+
+    let top = checkout_of(&context.root);
     let checkout = MainCheckout {
-        commit: commit.hash,
-        is_shallow: context
-            .git()
-            .is_shallow()
-            .map_err(|it| format!("-skip-unmerged: {it}"))?,
+        name: branch_name(context, top.and_then(|_| context.git().current_branch())),
+        ..main_checkout(context, top.unwrap_or(&context.root))
+    };
+    find_merged_work(pending_run, &compared, checkout).map(Some)
+}
+
+/// Describes the checkout in the directory `top` as that of main.
+fn main_checkout(context: &Context, top: &Path) -> MainCheckout {
+    MainCheckout {
+        commit: context.holder().commit,
+        name: None,
+        closed: BTreeSet::new(),
+        is_shallow: false,
         files: ChangedFiles {
             untracked: BTreeSet::new(),
             top: top.to_owned(),
@@ -74,12 +173,20 @@ fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Res
             outdated: BTreeSet::new(),
             may_edit_values: false,
         },
-        selection: pending_run.options.selection.clone(),
-    };
+        selection: Selection::All,
+    }
+}
+
+fn find_merged_work(
+    pending_run: &PendingRun<'_>,
+    compared: &Compared,
+    checkout: MainCheckout,
+) -> Result<Branch, Error> {
+    let (context, recorded) = (pending_run.context, compared.recorded(pending_run));
 
     // A change that only follows a planned output of another root is no edit of this one.
     let specification = context.without_planned_outputs().cached_config()?;
-    let (files, records) = (&checkout.files, recorded.records);
+    let (files, records) = (&checkout.files, &compared.records);
     let own = evaluate(
         pending_run,
         context,
@@ -98,10 +205,11 @@ fn find_merged_work(pending_run: &PendingRun<'_>, recorded: Recorded<'_>) -> Res
 
 fn find_edits(
     pending_run: &PendingRun<'_>,
-    recorded: Recorded<'_>,
+    compared: &Compared,
     reference: &str,
 ) -> Result<Branch, Error> {
-    let (context, records) = (pending_run.context, recorded.records);
+    let (context, records) = (pending_run.context, &compared.records);
+    let recorded = compared.recorded(pending_run);
     let flag = format!("-base {}", one_line(reference));
     let base = find_base(context, &pending_run.specification, reference);
     let base = base.map_err(|it| format!("{flag}: {it}"))?;
@@ -139,7 +247,10 @@ fn find_edits(
     })?;
 
     // Without a base, each record would pass for the work of others, and no edit would show.
-    let mut resources = records.values().filter(|it| it.mode == Mode::Managed);
+    let mut resources = records
+        .stored
+        .values()
+        .filter(|it| it.mode == Mode::Managed);
     if was.is_none() && !resources.all(|it| origin.has_written(it)) {
         let summary = format!(
             "{flag}: the commit {commit} has no root for this state in this directory, but the \
@@ -162,7 +273,7 @@ fn find_edits(
 fn limit_own_work(
     pending_run: &PendingRun<'_>,
     base: &MergeBase,
-    records: &Records,
+    records: &ComparedRecords,
     comparison: &mut BranchComparison,
 ) {
     let context = pending_run.context;
@@ -195,7 +306,7 @@ fn limit_own_work(
 fn evaluate_commit(
     pending_run: &PendingRun<'_>,
     snapshot: &Arc<Snapshot>,
-    records: &Records,
+    records: &ComparedRecords,
     files: &ChangedFiles,
     role: ConfigRole<'_>,
 ) -> Result<Option<CommitConfig>, Error> {
@@ -216,12 +327,16 @@ fn evaluate(
     pending_run: &PendingRun<'_>,
     context: &Context,
     specification: CachedConfig,
-    records: &Records,
+    records: &ComparedRecords,
     files: &ChangedFiles,
     role: ConfigRole<'_>,
 ) -> Result<CommitConfig, Error> {
-    let installed =
-        commits::providers_for(context, &pending_run.specification, &specification, records)?;
+    let installed = commits::providers_for(
+        context,
+        &pending_run.specification,
+        &specification,
+        &records.stored,
+    )?;
     Ok(CommitConfig::read(
         Box::new(specification),
         installed,
@@ -245,12 +360,19 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
     // Each clone has its own copy of the base's branch, so that name identifies no work.
     let is_base = |name: &String| reference == name || reference.ends_with(&format!("/{name}"));
     let current = base.current_branch.clone().filter(|it| !is_base(it));
-    let name = context.given_branch().or(current);
-    base.origin.name = name.map(|name| BranchName {
-        name,
-        actor: context.holder().who().to_owned(),
-    });
+    base.origin.name = branch_name(context, current);
     Ok(base)
+}
+
+/// Returns the name that `PRAVO_BRANCH` gives, or else that of git's `current` branch.
+fn branch_name(context: &Context, current: Option<String>) -> Option<BranchName> {
+    let (holder, given) = (context.holder(), context.given_branch());
+    Some(BranchName {
+        actor: holder.who().to_owned(),
+        // Two people may well have the same name in git, and give the same reason.
+        reason: holder.reason.clone().filter(|_| given.is_some()),
+        name: given.or(current)?,
+    })
 }
 
 /// Returns the values that come from a flag, the environment or a file that git does not have.

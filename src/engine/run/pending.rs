@@ -139,9 +139,12 @@ impl<'a> PendingRun<'a> {
             baseline = Baseline::of(self.loaded.records.clone());
         }
 
-        let branch = match self.mode {
-            StartMode::Branch(part) => Some(branch::find(self, part)?),
-            _ => None,
+        let providers = (&installed, &processes);
+        let plans_commit = self.options.goal == RunGoal::Match && self.options.trunk.is_some();
+        let (branch, open_branches) = match self.mode {
+            StartMode::Branch(part) => (Some(branch::find(self, part, providers)?), None),
+            StartMode::Whole if plans_commit => (None, branch::find_open(self, providers)?),
+            _ => (None, None),
         };
         let skipped = if is_of_commit {
             self.replay_skipped_commits()?
@@ -155,6 +158,7 @@ impl<'a> PendingRun<'a> {
                 is_state_temporary: self.opened.is_temporary,
                 take_over: self.pending_take_over(),
                 branch,
+                open_branches,
                 skipped: skipped.map(Arc::new),
                 deciding_values,
             },

@@ -195,6 +195,9 @@ impl Run {
         let name = edits.as_ref().map(|it| it.branch.name.clone());
         plan.header.branch = name.or_else(|| self.context.given_branch());
         plan.branch = edits.map(Arc::new);
+        if let Some(open) = self.session().open_branches() {
+            open.note_undone_work(&mut plan);
+        }
 
         self.name_authors_of_removed_work(&mut plan, &recorded)?;
         Ok(plan)

@@ -1,6 +1,6 @@
 //! Applies a stored plan under a claim, and marks in its progress what is done.
 
-use super::{Outcome, Request, Source, is_whole};
+use super::{Outcome, Request, Source, is_whole, live};
 use crate::applied::Applied;
 use crate::context::Context;
 use crate::document::commands::{apply_command, only_command};
@@ -110,6 +110,13 @@ fn already_applied(
     let mut saved = store.read(context, summary, &PlanProgress::default())?;
     let stored = context.wait(store.locker.plan_status(summary))?;
     saved.has_left_work = stored.progress.has_left_work;
+    live::refuse_if_taken_back(
+        context,
+        store.locker.state(),
+        &summary.id,
+        &saved.plan,
+        &stored.progress,
+    )?;
 
     let applied = request.already_applied(context, &summary.id, &saved);
     request.catch_up(context, applied)

@@ -6,50 +6,26 @@
 use super::{Review, StoredPlans};
 use crate::error::Error;
 use pravo_model::Diagnostic;
+use pravo_model::branch::RequestLabels;
 use pravo_model::policy::Role;
 use pravo_model::text::one_line;
 use pravo_plan::{PlanHeader, PlanMode};
 use pravo_store::plans::{PlanStatus, Summary};
 use std::collections::BTreeSet;
 
-/// The labels by which the plans and jobs of one pull request know each other.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct PlanOrigin<'a> {
-    branch: Option<&'a str>,
-    actor: Option<&'a str>,
-    reason: Option<&'a str>,
+pub(super) fn labels_of_summary(summary: &Summary) -> RequestLabels<'_> {
+    RequestLabels {
+        branch: summary.branch.as_deref(),
+        actor: summary.actor.as_deref(),
+        reason: summary.reason.as_deref(),
+    }
 }
 
-impl<'a> PlanOrigin<'a> {
-    pub(super) fn of_summary(summary: &'a Summary) -> Self {
-        Self {
-            branch: summary.branch.as_deref(),
-            actor: summary.actor.as_deref(),
-            reason: summary.reason.as_deref(),
-        }
-    }
-
-    pub(super) fn of_header(header: &'a PlanHeader) -> Self {
-        Self {
-            branch: header.branch.as_deref(),
-            actor: header.actor.as_deref(),
-            reason: header.reason.as_deref(),
-        }
-    }
-
-    /// Returns true if both come from one pull request. Two people may give their branches the same
-    /// name, so the actor or the reason has to agree too. Without a name, both have to.
-    pub(super) fn is_same_request(self, other: Self) -> bool {
-        let has_same_reason = self.reason.is_some() && self.reason == other.reason;
-        match self.branch {
-            _ if self.branch != other.branch => false,
-            Some(_) => self.actor == other.actor || has_same_reason,
-            None => self.actor == other.actor && has_same_reason,
-        }
-    }
-
-    fn has_author_of(self, other: Self) -> bool {
-        (self.actor, self.reason) == (other.actor, other.reason)
+pub(super) fn labels_of_header(header: &PlanHeader) -> RequestLabels<'_> {
+    RequestLabels {
+        branch: header.branch.as_deref(),
+        actor: header.actor.as_deref(),
+        reason: header.reason.as_deref(),
     }
 }
 
@@ -77,7 +53,7 @@ impl StoredPlans {
         own.retain(|it| it.summary.key == key && it.summary.mode == PlanMode::Apply.as_str());
         own.retain(|it| branch.is_none() || it.summary.branch == branch);
 
-        let caller = PlanOrigin {
+        let caller = RequestLabels {
             branch: branch.as_deref(),
             actor: holder.actor.as_deref(),
             reason: holder.reason.as_deref(),
@@ -140,8 +116,8 @@ impl StoredPlans {
 }
 
 /// Chooses among the plans that fit a checkout, which are sorted with the newest first.
-fn choose<'a>(fitting: &[&'a Review], caller: PlanOrigin<'_>) -> Option<&'a Review> {
-    let origin = |it: &'a Review| PlanOrigin::of_summary(&it.summary);
+fn choose<'a>(fitting: &[&'a Review], caller: RequestLabels<'_>) -> Option<&'a Review> {
+    let origin = |it: &'a Review| labels_of_summary(&it.summary);
     let best = |plans: &[&'a Review]| {
         let newest = *plans.first()?;
 

@@ -1,6 +1,6 @@
 //! Stores a plan, and warns of stored plans that overlap with a new one.
 
-use super::choice::PlanOrigin;
+use super::choice::{labels_of_header, labels_of_summary};
 use super::{PlanStore, authors};
 use crate::context::Context;
 use crate::document::PlanDocument;
@@ -168,7 +168,7 @@ pub(crate) fn overlaps(
         return Vec::new();
     }
 
-    let origin = PlanOrigin::of_header(&document.plan().header);
+    let origin = labels_of_header(&document.plan().header);
     let mut warnings = Vec::new();
     let look = async {
         let catalog = match catalog {
@@ -179,7 +179,7 @@ pub(crate) fn overlaps(
         for other in &catalog.plans {
             let summary = &other.summary;
             if document.id.as_ref() == Some(&summary.id)
-                || origin.is_same_request(PlanOrigin::of_summary(summary))
+                || origin.is_same_request(labels_of_summary(summary))
                 || !summary.counted().any(|addr| own.contains(addr))
             {
                 continue;

@@ -61,6 +61,7 @@ fn write(old: &Record, hash: &str, commit: &str, base: Option<&str>) -> Record {
         branch: BranchName {
             name: "7".to_owned(),
             actor: "ann".to_owned(),
+            reason: None,
         },
         base: "base".to_owned(),
         resources: [(

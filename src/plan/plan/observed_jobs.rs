@@ -2,7 +2,7 @@
 
 use pravo_model::{NewestJobMark, TransactionId};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The facts by which an apply tells if another job has got ahead of its plan.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -15,6 +15,9 @@ pub struct ObservedJobs {
     /// True if the plan covers the whole root but the work of unmerged branches.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_all_merged_work: bool,
+    /// The work of unmerged branches that the plan undoes, by the description of the branch.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub undone_branches: BTreeMap<String, BTreeSet<String>>,
     /// The mark of the newest job.
     pub newest: NewestJobMark,
     /// A digest of the outputs, and of the resources that the plan does not change.

@@ -33,6 +33,7 @@ fn plan() -> Plan {
         has_unknown_conditions: false,
         scoped_reads: None,
         branch: None,
+        settlement: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: PlanHeader {

@@ -20,16 +20,32 @@ impl State {
     /// # Errors
     /// Fails if the object is damaged, or can't be read or written.
     pub async fn merge_outputs(&self, changes: &OutputEdits) -> Result<Outputs, Error> {
+        let merge = |outputs: &mut Outputs| {
+            outputs.merge(changes);
+            Ok::<_, Error>(())
+        };
+        Ok(self.update_outputs(merge).await?.0)
+    }
+
+    /// Like [`State::merge_outputs`], with an edit that depends on the current outputs. It is
+    /// repeated if another run writes them meanwhile. Also returns the result of the last edit.
+    ///
+    /// # Errors
+    /// Also returns the error of `edit`.
+    pub async fn update_outputs<T, E: From<Error>>(
+        &self,
+        edit: impl Fn(&mut Outputs) -> Result<T, E>,
+    ) -> Result<(Outputs, T), E> {
         let decide = |stored: Option<&Object>| {
             let before = self.parse_outputs(stored)?;
             let mut outputs = before.clone().unwrap_or_default();
-            outputs.merge(changes);
+            let result = edit(&mut outputs)?;
 
             let update = match before {
                 Some(before) if before == outputs => Update::Keep,
                 _ => Update::Write(outputs.to_text()),
             };
-            Ok::<_, Error>((update, outputs))
+            Ok::<_, E>((update, (outputs, result)))
         };
         Ok(self.update(OUTPUTS, Start::Unread, decide).await?.0)
     }

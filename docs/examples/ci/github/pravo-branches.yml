@@ -1,105 +1,145 @@
-# Plans and applies each pull request from its branch, without keys. docs/guides/pull-requests.md explains it.
+# Plans each pull request, and applies main after each merge. docs/guides/pull-requests.md explains it.
+# The variable PRAVO_ROOTS lists the root modules, as in ["infra", "dns"].
 name: pravo
 on:
   pull_request:
-    types: [opened, synchronize, reopened, labeled]
+    branches: [main]
+    types: [opened, synchronize, reopened, labeled, closed]
   push:
     branches: [main]
-  workflow_dispatch:
-    inputs:
-      targets:
-        description: Addresses to take back from a closed pull request, with commas between them
 permissions:
   contents: read
   id-token: write
 env:
   PRAVO_BRANCH: ${{ github.event.pull_request.number }}
-  PRAVO_ACTOR: ${{ github.event.pull_request.user.login }}
+  PRAVO_ACTOR: ${{ github.event.pull_request.user.login || github.actor }}
   PRAVO_REASON: ${{ github.event.pull_request.html_url }}
 jobs:
   plan:
-    if: github.event.action != 'labeled' && github.event.pull_request.head.repo.full_name == github.repository
+    if: github.event.action != 'labeled' && github.event.pull_request.state == 'open' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     permissions: {contents: read, id-token: write, pull-requests: write}
+    strategy: &each-root
+      fail-fast: false
+      matrix: {root: "${{ fromJSON(vars.PRAVO_ROOTS) }}"}
+    env: {ROOT: "${{ matrix.root }}"}
     steps:
-      - uses: actions/checkout@v7
+      - &check-out-branch
+        uses: actions/checkout@v7
         with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
-      - uses: ./.github/actions/setup-pravo
+      - &set-up
+        uses: ./.github/actions/setup-pravo
         with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
-      - uses: actions/cache@v5
-        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
-      - uses: aws-actions/configure-aws-credentials@v5
+      - &cache
+        uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\n**/.pravo/providers", key: "pravo-${{ matrix.root }}-${{ hashFiles('**/*.lock.hcl') }}"}
+      - &log-in-to-plan
+        uses: aws-actions/configure-aws-credentials@v5
         with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
-      - run: pravo -C infra init
-      - run: pravo -C infra plan -base origin/main -store -format markdown > plan.md
-      - run: test ! -s plan.md || gh pr comment "$PRAVO_REASON" --body-file plan.md
-        if: ${{ !cancelled() }}
+      - run: |
+          pravo -C "$ROOT" init 2> messages.txt
+          pravo -C "$ROOT" plan -base origin/main -store -format markdown > plan.md 2> messages.txt
+      - if: ${{ !cancelled() }}
         env: {GH_TOKEN: "${{ github.token }}"}
+        run: |
+          cat messages.txt
+          printf '## %s\n\n' "$ROOT" > comment.md
+          if test -s plan.md; then
+            cat plan.md
+            printf '\nmain applies this after the merge. To apply it sooner, set the label "apply".\n'
+          else
+            printf 'The last push has no plan:\n\n'
+            sed 's/^/    /' messages.txt
+          fi >> comment.md
+          gh pr comment "$PRAVO_REASON" --body-file comment.md
   apply:
-    if: github.event.label.name == 'apply' && github.event.pull_request.head.repo.full_name == github.repository
+    if: github.event.label.name == 'apply' && github.event.pull_request.state == 'open' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     # The environment gives this job an OIDC subject of its own. Let APPLY_ROLE trust only that one.
     environment: apply
+    strategy: *each-root
+    env: {ROOT: "${{ matrix.root }}"}
     steps:
-      - uses: actions/checkout@v7
-        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
-      - uses: ./.github/actions/setup-pravo
-        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
-      - uses: actions/cache@v5
-        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - *check-out-branch
+      - *set-up
+      - *cache
       # These keys last one hour. For more, see "Long applies" in docs/guides/ci.md.
-      - uses: aws-actions/configure-aws-credentials@v5
+      - &log-in-to-apply
+        uses: aws-actions/configure-aws-credentials@v5
         with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
-      - run: pravo -C infra init
-      - run: pravo -C infra plan -base origin/main -read-only
-      - run: exec pravo -C infra apply -stored -lock-timeout 10m
-  # Make this the required check. GitHub counts a skipped job as passed, so `apply` can't be one.
-  applied:
-    needs: [plan, apply]
-    if: always() && github.event_name == 'pull_request'
+      - run: pravo -C "$ROOT" init
+      - run: |
+          code=0; pravo -C "$ROOT" plan -base origin/main -read-only -detailed-exitcode || code=$?
+          test "$code" = 2 || exit "$code"
+          exec pravo -C "$ROOT" apply -stored -lock-timeout 10m
+  # Plans main. It applies a plan without changes at once, and leaves any other to apply-main.
+  main:
+    if: github.event_name == 'push' || github.event.action == 'closed' && !github.event.pull_request.merged && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
+    permissions: {contents: read, id-token: write, pull-requests: read}
+    concurrency: pravo-main
+    env:
+      # With a name of its own, this run applies only the plans that it has shown.
+      PRAVO_BRANCH: main-${{ github.run_id }}
+      ROOTS: ${{ join(fromJSON(vars.PRAVO_ROOTS), ' ') }}
+    outputs:
+      closed: ${{ steps.closed.outputs.flags }}
+      commit: ${{ steps.plan.outputs.commit }}
+      roots: ${{ steps.plan.outputs.roots }}
     steps:
+      # This names all recent ones, since the queue drops jobs. It comes before the checkout, which
+      # so has each of their merges.
+      - id: closed
+        env: {GH_TOKEN: "${{ github.token }}"}
+        run: |
+          gh api "repos/$GITHUB_REPOSITORY/pulls?state=closed&base=main&sort=updated&direction=desc&per_page=100" --jq '.[].number' > "$RUNNER_TEMP/closed"
+          echo "flags=$(sed 's/^/-closed=/' "$RUNNER_TEMP/closed" | xargs)" >> "$GITHUB_OUTPUT"
       - uses: actions/checkout@v7
-        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
-      - uses: ./.github/actions/setup-pravo
-        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
+        with: {ref: main, fetch-depth: 0}
+      - *set-up
       - uses: actions/cache@v5
-        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
-      - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
-      - run: pravo -C infra init
-      - run: test "$APPLY_RESULT" = success || pravo -C infra plan -base origin/main -read-only -detailed-exitcode
-        env: {APPLY_RESULT: "${{ needs.apply.result }}"}
-  # Repairs drift and applies what was merged without an apply, or takes back the given addresses.
-  repair:
-    if: github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main'
+        with: {path: "~/.cache/pravo/schemas\n**/.pravo/providers", key: "pravo-${{ hashFiles('**/*.lock.hcl') }}"}
+      - *log-in-to-plan
+      - id: plan
+        env: {CLOSED: "${{ steps.closed.outputs.flags }}"}
+        run: |
+          plan_root() {
+            pravo -C "$root" init || return
+            pravo -C "$root" plan gc || return
+            # shellcheck disable=SC2086
+            pravo -C "$root" plan -skip-unmerged $CLOSED -store -out "$RUNNER_TEMP/plan" -format markdown > plan.md || return
+            { printf '## %s\n\n' "$root"; cat plan.md; } >> "$GITHUB_STEP_SUMMARY"
+            if grep -q '^- Stored as' plan.md; then
+              changed="$changed,\"$root\""
+            else
+              pravo -C "$root" apply -lock-timeout 10m "$RUNNER_TEMP/plan"
+            fi
+          }
+          changed='' code=0
+          for root in $ROOTS; do plan_root || code=$?; done
+          printf 'commit=%s\nroots=[%s]\n' "$(git rev-parse HEAD)" "${changed#,}" >> "$GITHUB_OUTPUT"
+          exit "$code"
+  # Starts once a reviewer has read the summary of the job main, and has approved the environment.
+  apply-main:
+    needs: main
+    if: ${{ !cancelled() && startsWith(needs.main.outputs.roots, '["') }}
     runs-on: ubuntu-latest
     environment: apply
+    strategy:
+      fail-fast: false
+      matrix: {root: "${{ fromJSON(needs.main.outputs.roots) }}"}
     env:
-      PRAVO_ACTOR: ${{ github.actor }}
-      TARGETS: ${{ inputs.targets }}
+      PRAVO_BRANCH: main-${{ github.run_id }}
+      CLOSED: ${{ needs.main.outputs.closed }}
+      ROOT: ${{ matrix.root }}
     steps:
       - uses: actions/checkout@v7
-        with: {fetch-depth: 0}
-      - uses: ./.github/actions/setup-pravo
-        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
-      - uses: actions/cache@v5
-        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
-      - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
-      - run: pravo -C infra init
-      - run: exec pravo -C infra apply -skip-unmerged -auto-approve -lock-timeout 10m ${TARGETS:+"-target=$TARGETS"}
-  report:
-    if: github.event_name == 'push'
-    runs-on: ubuntu-latest
-    steps:
-      - uses: actions/checkout@v7
-        with: {fetch-depth: 0}
-      - uses: ./.github/actions/setup-pravo
-        with: {repository: "${{ vars.PRAVO_REPOSITORY }}", version: "${{ vars.PRAVO_VERSION }}"}
-      - uses: actions/cache@v5
-        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
-      - uses: aws-actions/configure-aws-credentials@v5
-        with: {role-to-assume: "${{ vars.READ_ROLE }}", aws-region: eu-west-1}
-      - run: pravo -C infra init
-      - run: pravo -C infra plan -skip-unmerged -read-only -detailed-exitcode
+        with: {ref: "${{ needs.main.outputs.commit }}", fetch-depth: 0}
+      - *set-up
+      - *cache
+      - *log-in-to-apply
+      - run: pravo -C "$ROOT" init
+      - run: |
+          # shellcheck disable=SC2086
+          pravo -C "$ROOT" plan -skip-unmerged $CLOSED -read-only
+          exec pravo -C "$ROOT" apply -stored -lock-timeout 10m

@@ -1,7 +1,7 @@
-# Plans and applies each pull request from its branch. docs/guides/pull-requests.md explains it.
+# Plans each merge request, and applies main after each merge. docs/guides/pull-requests.md explains it.
 default:
   image: buildpack-deps:stable-scm
-  cache: {key: pravo, paths: [.cache/schemas, infra/.pravo/providers]}
+  cache: {key: pravo, paths: [.cache/schemas, "**/.pravo/providers"]}
   id_tokens:
     OIDC_TOKEN: {aud: sts.amazonaws.com}
   before_script:
@@ -12,9 +12,9 @@ default:
     - export PRAVO_CACHE_DIR="$PWD/.cache"
     - test -z "$PRAVO_IDENTITY" || chmod 600 "$PRAVO_IDENTITY"
     - git fetch origin main
-    - pravo -C infra init
 variables:
-  AWS_ROLE_ARN: $READ_ROLE
+  # The root modules, with spaces between them.
+  ROOTS: infra
   GIT_DEPTH: "0"
   PRAVO_BRANCH: $CI_MERGE_REQUEST_IID
   PRAVO_ACTOR: $GITLAB_USER_LOGIN
@@ -23,39 +23,100 @@ plan:
   variables:
     AWS_ROLE_ARN: $PLAN_ROLE
   rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_PROJECT_ID
+    - if: &merge-request $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_PROJECT_ID
   script:
-    - pravo -C infra plan -base origin/main -store -format markdown > plan.md
-  after_script:
-    - >-
-      test ! -s plan.md || echo "PRIVATE-TOKEN: $COMMENT_TOKEN" | curl -fsS -o /dev/null -H @- --data-urlencode body@plan.md
-      "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
-# The pipeline has not succeeded until this job has. It passes at once if there is nothing to apply.
+    - |
+      code=0
+      for root in $ROOTS; do
+        : > plan.md
+        { pravo -C "$root" init && pravo -C "$root" plan -base origin/main -store -format markdown > plan.md; } 2> messages.txt || code=$?
+        cat messages.txt
+        printf '## %s\n\n' "$root" > comment.md
+        if test -s plan.md; then
+          cat plan.md
+          printf '\nmain applies this after the merge. To apply it sooner, start the job "apply".\n'
+        else
+          printf 'The last push has no plan:\n\n'
+          sed 's/^/    /' messages.txt
+        fi >> comment.md
+        echo "PRIVATE-TOKEN: $COMMENT_TOKEN" | curl -fsS -o /dev/null -H @- --data-urlencode body@comment.md \
+          "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
+      done
+      exit "$code"
 apply:
   variables:
     AWS_ROLE_ARN: $APPLY_ROLE
+  environment: apply
   needs: [plan]
   rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_PROJECT_ID
-      when: manual
+    - {if: *merge-request, when: manual, allow_failure: true}
   script:
-    - code=0; pravo -C infra plan -base origin/main -read-only -detailed-exitcode || code=$?
-    - test "$code" = 2 || exit "$code"
-    - pravo -C infra apply -stored -lock-timeout 10m
-# Repairs drift and applies what was merged without an apply. To take back the work of a closed merge
-# request, start it with the variable TARGETS, which has addresses with commas between them.
-repair:
+    - |
+      for root in $ROOTS; do
+        pravo -C "$root" init
+        code=0; pravo -C "$root" plan -base origin/main -read-only -detailed-exitcode || code=$?
+        case $code in
+          0) ;;
+          2) pravo -C "$root" apply -stored -lock-timeout 10m ;;
+          *) exit "$code" ;;
+        esac
+      done
+# Plans main. It applies a plan without changes at once, and ends with a warning if apply-main has work.
+# Closing a merge request starts no pipeline, so the next merge or a schedule takes its work back.
+main:
+  variables:
+    AWS_ROLE_ARN: $PLAN_ROLE
+    # With a name of its own, this pipeline applies only the plans that it has shown.
+    PRAVO_BRANCH: main-$CI_PIPELINE_IID
+    PRAVO_REASON: $CI_PIPELINE_URL
+  resource_group: pravo-main
+  rules:
+    - if: &main $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  allow_failure: {exit_codes: 2}
+  artifacts: {when: always, paths: [planned]}
+  script:
+    # This names all recent ones, since pipelines get skipped. It comes before the checkout, which so
+    # has each of their merges.
+    - |
+      mkdir planned; touch planned/roots
+      for state in closed merged; do
+        echo "PRIVATE-TOKEN: $COMMENT_TOKEN" | curl -fsS -H @- \
+          "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests?state=$state&target_branch=main&order_by=updated_at&view=simple&per_page=100" >> requests.json
+      done
+      tr , '\n' < requests.json | sed -n 's/^"iid":\([0-9]*\)$/-closed=\1/p' > planned/closed
+    - git fetch origin main
+    - git checkout --detach origin/main
+    - git rev-parse HEAD > planned/commit
+    - |
+      plan_root() {
+        pravo -C "$root" init || return
+        pravo -C "$root" plan gc || return
+        pravo -C "$root" plan -skip-unmerged $(cat planned/closed) -store -out "$PWD/main.plan" -format markdown > plan.md || return
+        cat plan.md
+        if grep -q '^- Stored as' plan.md; then
+          echo "$root" >> planned/roots
+        else
+          pravo -C "$root" apply -lock-timeout 10m "$PWD/main.plan"
+        fi
+      }
+      code=0
+      for root in $ROOTS; do plan_root || code=$?; done
+      test "$code" = 0 || exit "$code"
+      test ! -s planned/roots || exit 2
+apply-main:
   variables:
     AWS_ROLE_ARN: $APPLY_ROLE
-    PRAVO_REASON: repair
+    PRAVO_BRANCH: main-$CI_PIPELINE_IID
+    PRAVO_REASON: $CI_PIPELINE_URL
+  environment: apply
+  needs: [main]
   rules:
-    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-      when: manual
-      allow_failure: true
+    - {if: *main, when: manual, allow_failure: true}
   script:
-    - pravo -C infra apply -skip-unmerged -auto-approve -lock-timeout 10m ${TARGETS:+"-target=$TARGETS"}
-report:
-  rules:
-    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-  script:
-    - pravo -C infra plan -skip-unmerged -read-only -detailed-exitcode
+    - git checkout --detach "$(cat planned/commit)"
+    - |
+      for root in $(cat planned/roots); do
+        pravo -C "$root" init
+        pravo -C "$root" plan -skip-unmerged $(cat planned/closed) -read-only
+        pravo -C "$root" apply -stored -lock-timeout 10m
+      done

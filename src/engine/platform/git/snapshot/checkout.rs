@@ -27,6 +27,7 @@ pub(super) struct TreeEntry {
 
 impl Checkout {
     pub(super) fn list(git: &Git) -> Result<Self, String> {
+        let git = &git.fetching_files();
         let mut tracked = BTreeSet::new();
         let mut generated = BTreeSet::new();
         for line in git.names(&["ls-files", "-zt", "--cached", "--others", "--directory"])? {

@@ -1,0 +1,202 @@
+//! Searches the log for the last write of what has no record: a removed resource, a part of an
+//! output, or a policy.
+//!
+//! The log is read backwards. Of the transactions that main has settled, only those with the notes
+//! of open branches count, and the mark of the newest job lists them.
+
+use super::writers::LastWrite;
+use super::{CommitConfig, Item};
+use crate::run::RunError;
+use pravo_model::branch::SettledLog;
+use pravo_model::{Action, Status, Transaction};
+use pravo_store::State;
+use std::collections::BTreeMap;
+
+/// The number of transactions in which a plan with `-base` looks for a write that no record names.
+pub(crate) const LOG_LIMIT_OF_BRANCH: usize = 200;
+
+/// The same for a plan of main, which runs less often, and would undo a write that it misses.
+pub(super) const LOG_LIMIT_OF_MAIN: usize = 1000;
+
+/// The number of transactions that are read first. Each further read takes twice as many.
+const FIRST_READ: usize = 8;
+
+/// A search for the last writes of some items.
+pub(super) struct LogSearch<'a> {
+    base: &'a CommitConfig,
+    settled: &'a SettledLog,
+    /// The items that are still missing, by ID. Each has the digest of what the state has for it.
+    wanted: BTreeMap<String, (Item, Option<String>)>,
+    found: BTreeMap<Item, LastWrite>,
+}
+
+/// The result of a search in the log.
+pub(super) struct LoggedWrites {
+    pub(super) found: BTreeMap<Item, LastWrite>,
+    /// True if the search has ended at its limit, so that the others may have older writes.
+    pub(super) is_cut_short: bool,
+}
+
+/// The digest that the base of a branch has for an item, or `None` if it lacks the item.
+type InBase = Option<String>;
+
+impl<'a> LogSearch<'a> {
+    /// Prepares a search. Each wanted item comes with the digest of what the state has for it.
+    pub(super) fn new(
+        base: &'a CommitConfig,
+        settled: &'a SettledLog,
+        wanted: impl Iterator<Item = (Item, Option<String>)>,
+    ) -> Self {
+        Self {
+            base,
+            settled,
+            wanted: wanted.map(|it| (it.0.id(), it)).collect(),
+            found: BTreeMap::new(),
+        }
+    }
+
+    /// Reads the newest transactions, and stops once each item has its write. A branch also reads
+    /// settled ones, since it may lack their commits.
+    pub(super) async fn run(
+        mut self,
+        state: &State,
+        is_main: bool,
+    ) -> Result<LoggedWrites, RunError> {
+        let (start, limit) = if is_main {
+            (self.settled.before.as_str(), LOG_LIMIT_OF_MAIN)
+        } else {
+            ("", LOG_LIMIT_OF_BRANCH)
+        };
+        let mut ids = Vec::new();
+        if !self.wanted.is_empty() {
+            ids = state.transaction_ids_after(start).await?;
+        }
+
+        let newest = &ids[..ids.len().min(limit)];
+        let (mut rest, mut count) = (newest, FIRST_READ);
+        while !rest.is_empty() && !self.wanted.is_empty() {
+            let (next, older) = rest.split_at(count.min(rest.len()));
+            for transaction in state.some_transactions(next).await.into_whole()? {
+                self.read(&transaction, false);
+            }
+            (rest, count) = (older, count * 2);
+        }
+
+        let open = self.settled.open.iter().rev().filter(|(id, items)| {
+            newest.last().is_none_or(|it| *id < it)
+                && items.iter().any(|it| !self.overlapping(it).is_empty())
+        });
+        let open = Vec::from_iter(open.map(|(id, _)| id.clone()));
+        for transaction in state.some_transactions(&open).await.into_whole()? {
+            self.read(&transaction, true);
+        }
+
+        let has_gap = ids.get(limit).is_some_and(|it| *it > self.settled.before);
+        Ok(LoggedWrites {
+            found: self.found,
+            is_cut_short: has_gap && !self.wanted.is_empty(),
+        })
+    }
+
+    /// Takes the writes of a transaction. After a gap, only its open notes are known to be the last
+    /// writes of their items.
+    fn read(&mut self, transaction: &Transaction, is_after_gap: bool) {
+        let txn = transaction.id.as_str();
+        for (written, in_base) in writes_of(transaction) {
+            for id in self.overlapping(&written) {
+                let mut open = self.settled.open.get(txn).into_iter().flatten();
+                let is_open = txn > self.settled.before.as_str() || open.any(|it| overlap(it, &id));
+                if is_after_gap && !is_open {
+                    continue;
+                }
+                let Some((item, recorded)) = self.wanted.remove(&id) else {
+                    continue;
+                };
+
+                let write = if is_open || transaction.branch.is_none() {
+                    let in_base = in_base.map(|it| self.digest_for(&item, &written, it));
+                    let edits = transaction.branch.as_ref().zip(item.node());
+                    let is_forgotten = edits.is_some_and(|(it, node)| it.forgotten.contains(node));
+                    LastWrite::of_transaction(transaction, in_base, recorded, is_forgotten)
+                } else {
+                    LastWrite::of_commit(self.settled.commit.as_deref())
+                };
+                self.found.insert(item, write);
+            }
+        }
+    }
+
+    /// Returns the IDs of the wanted items that are the one with an ID, lie in it, or around it.
+    fn overlapping(&self, id: &str) -> Vec<String> {
+        let ends = id.match_indices('/').map(|(at, _)| at).chain([id.len()]);
+        let around = ends.map(|end| &id[..end]);
+        let around = around.filter(|it| self.wanted.contains_key(*it));
+
+        let start = format!("{id}/");
+        let later = self
+            .wanted
+            .range(start.clone()..)
+            .map(|(it, _)| it.as_str());
+        let inside = later.take_while(|it| it.starts_with(&start));
+        around.chain(inside).map(str::to_owned).collect()
+    }
+
+    /// Returns what the base of a branch had for an item, given its digest for the `written` one.
+    /// Those differ if the branch has written a larger or a smaller part of an output.
+    fn digest_for(&self, item: &Item, written: &str, in_base: &InBase) -> InBase {
+        let Some(part) = item.output().filter(|_| item.id() != written) else {
+            return in_base.clone();
+        };
+        let digest = |item: &Item| self.base.digests_of(item)?.arguments;
+
+        let mut around = (0..part.keys.len()).map(|it| Item::Output(part.around(it)));
+        match around.find(|it| it.id() == written) {
+            Some(around) if digest(&around) == *in_base => digest(item),
+            Some(_) => in_base.clone(),
+            // It has edited a part of what this checkout changes as a whole, so neither fits.
+            None => Some(written.to_owned()),
+        }
+    }
+}
+
+/// Returns true if two IDs are the same, or one is that of a part in the other.
+fn overlap(one: &str, other: &str) -> bool {
+    let is_in = |inner: &str, outer: &str| {
+        let rest = inner.strip_prefix(outer);
+        rest.is_some_and(|it| it.is_empty() || it.starts_with('/'))
+    };
+    is_in(one, other) || is_in(other, one)
+}
+
+/// Returns the IDs of the records that a transaction has removed, and of the outputs and policies
+/// that it has written. Those with a note of its branch come first.
+fn writes_of(transaction: &Transaction) -> Vec<(String, Option<&InBase>)> {
+    let mut writes = Vec::new();
+    if transaction.status == Status::Rejected {
+        return writes;
+    }
+
+    // These are logged before the first change, so they are known even if the apply is killed.
+    if let Some(edits) = &transaction.branch {
+        for (address, in_base) in &edits.removed {
+            writes.push((Item::Node(address.clone()).id(), Some(in_base)));
+        }
+        for (part, in_base) in &edits.outputs {
+            writes.push((Item::id_of_output(part), Some(in_base)));
+        }
+        for (address, in_base) in &edits.policies {
+            writes.push((Item::Policy(address.clone()).id(), Some(in_base)));
+        }
+    }
+
+    let outputs = transaction.outputs.iter();
+    writes.extend(outputs.map(|part| (Item::id_of_output(part), None)));
+    for change in &transaction.changes {
+        if change.action == Action::Policy {
+            writes.push((Item::Policy(change.addr.clone()).id(), None));
+        } else if change.before_revision > 0 && change.after_revision == 0 {
+            writes.push((Item::Node(change.addr.clone()).id(), None));
+        }
+    }
+    writes
+}

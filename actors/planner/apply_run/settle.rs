@@ -1,0 +1,83 @@
+//! Ends the notes of merged and closed branches after an apply of main.
+//!
+//! A record keeps its revision, so the plans of colleagues stay valid. One that another job holds or
+//! has written meanwhile keeps its note until the next apply.
+
+use super::actor_ended;
+use crate::planner::context::RunContext;
+use crate::run::RunError;
+use crate::transaction::WriteBack;
+use actix::Actor;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use pravo_model::branch::{SettledLog, SettledNote};
+use pravo_model::{Address, NewestJobMark, TransactionId, TransactionKind};
+use pravo_plan::Plan;
+use pravo_store::{InheritLocks, Versioned};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The number of records that are written at the same time.
+const AT_ONCE: usize = 32;
+
+/// Ends the notes that a plan has found.
+pub(super) async fn end_notes(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+    let Some(settlement) = &plan.settlement else {
+        return Ok(());
+    };
+    tokio::try_join!(
+        end_in_records(context, &settlement.records),
+        end_in_log(context, &settlement.log)
+    )?;
+    Ok(())
+}
+
+/// Says in the mark of the newest job that the log has notes, if this apply writes the first. A
+/// plan without `-skip-unmerged` looks for them only then.
+pub(super) async fn announce_notes(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+    let has_notes = plan.branch.as_ref().is_some_and(|it| it.needs_log());
+    if has_notes && plan.seen.newest.settled.is_none() {
+        end_in_log(context, &SettledLog::default()).await?;
+    }
+    Ok(())
+}
+
+async fn end_in_records(
+    context: &RunContext,
+    notes: &BTreeMap<Address, SettledNote>,
+) -> Result<(), RunError> {
+    if notes.is_empty() {
+        return Ok(());
+    }
+
+    let addresses = Vec::from_iter(notes.keys().cloned());
+    let stored = context.locker.state().some_records(&addresses).await?;
+    let txn = TransactionId::make(context.nodes.clock.as_ref());
+    let transaction = context.transaction(&txn, TransactionKind::Apply).start();
+
+    let writes = stored.values().filter_map(|record| {
+        Some(WriteBack {
+            next: notes.get(&record.addr)?.applied_to(record)?,
+            read: Versioned::clone(record),
+            touched: None,
+            inherit: InheritLocks::Only(BTreeSet::new()),
+        })
+    });
+    let write = async |message| {
+        let written = transaction.send(message).await;
+        written.map_err(|_| actor_ended("the transaction"))??;
+        Ok(())
+    };
+    let written = stream::iter(writes).map(&write).buffer_unordered(AT_ONCE);
+    written.try_collect().await
+}
+
+/// Writes the settled part of the log, unless a later plan has done so.
+async fn end_in_log(context: &RunContext, log: &SettledLog) -> Result<(), RunError> {
+    let next = |old: &NewestJobMark| {
+        let mut new = old.clone();
+        if old.settled.as_ref().is_none_or(|it| it.before < log.before) {
+            new.settled = Some(log.clone());
+        }
+        Ok::<_, RunError>(new)
+    };
+    context.locker.state().update_newest(next).await.map(drop)
+}
