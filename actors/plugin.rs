@@ -236,16 +236,20 @@ impl Plugins for Processes {
     }
 }
 
+/// Returns a runtime on which a caller outside of the actors can talk to a plugin.
+pub(crate) fn own_runtime() -> Result<tokio::runtime::Runtime, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build();
+    runtime.map_err(|error| format!("the system gives no runtime: {error}"))
+}
+
 /// Starts a plugin, reads its schema and stops it. It blocks, for callers without a runtime.
 ///
 /// # Errors
 /// Returns a sentence if the plugin does not start or gives no schema.
 pub fn schema_of(located: &Located, options: &LaunchOptions) -> Result<ProviderSchema, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| format!("the system gives no runtime: {error}"))?;
-    runtime.block_on(async {
+    own_runtime()?.block_on(async {
         let client = Client::launch(located, options)
             .await
             .map_err(|e| e.to_string())?;

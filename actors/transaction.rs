@@ -345,6 +345,8 @@ pub(crate) struct Close {
     pub(crate) status: Status,
     pub(crate) summary: String,
     pub(crate) errors: Vec<String>,
+    /// The IDs of the parts of outputs that [`Begin`] has named, and that were not written.
+    pub(crate) unwritten_outputs: BTreeSet<String>,
 }
 
 impl Handler<Close> for Transaction {
@@ -371,6 +373,7 @@ impl Handler<Close> for Transaction {
                 for error in &close.errors {
                     open.add_error(error);
                 }
+                open.disown_outputs(&close.unwritten_outputs);
                 return open.finish(close.status, &close.summary, now).await;
             }
 

@@ -26,6 +26,8 @@ pub struct CommitConfig {
     pub(super) rules: Rules,
     /// The addresses of the records that it has yet to move, by those of their nodes.
     pub(super) moves: BTreeMap<Address, Address>,
+    /// The same for a branch, which is compared with the records where they are.
+    pub(super) moves_of_branch: BTreeMap<Address, Address>,
     /// Its nodes that have no records, and the former addresses that they name.
     unrecorded_names: BTreeSet<Address>,
     graph: Option<Arc<ResourceGraph>>,
@@ -113,9 +115,10 @@ impl CommitConfig {
         let graph = Arc::new(graph);
 
         // For `-base`, a move is an edit like any other.
-        let moves = match role {
-            ConfigRole::Main => pending_moves(&graph, records),
-            _ => BTreeMap::new(),
+        let pending = pending_moves(&graph, records);
+        let (moves, moves_of_branch) = match role {
+            ConfigRole::Main => (pending, BTreeMap::new()),
+            _ => (BTreeMap::new(), pending),
         };
         let records = after_moves(records, &moves);
 
@@ -156,6 +159,7 @@ impl CommitConfig {
             },
             rules: graph.rules.clone(),
             moves,
+            moves_of_branch,
             unrecorded_names,
             graph: Some(graph),
         })
@@ -165,6 +169,13 @@ impl CommitConfig {
     pub(super) fn spelling(&self) -> Arc<Spelling> {
         let spelling = self.graph.as_ref().map(|it| Arc::clone(&it.spelling));
         spelling.unwrap_or_default()
+    }
+
+    /// Returns true if a loop or a condition may decide that a resource exists. In CUE the address
+    /// does not show that.
+    pub(super) fn may_be_instance(&self, address: &Address) -> bool {
+        let spelling = self.spelling();
+        !spelling.syntax.has_blocks() || spelling.of(address).contains('[')
     }
 
     /// Returns the configuration that it has for an item, if it declares that.

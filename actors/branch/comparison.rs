@@ -79,6 +79,7 @@ impl Comparison {
         comparison.ask_log(texts, recorded).await?;
         comparison.find_writers(texts, history);
         comparison.follow_unmerged_edits(texts.base);
+        comparison.follow_moves(texts.own);
 
         // The record of a data source names no commit.
         let uses_value = |_: &Item, case: &Case| case.is_data && case.evidence.uses_outside_value;
@@ -209,7 +210,7 @@ impl Comparison {
             let mut evidence = evidence_of_node(texts, was, is, record);
             evidence.may_exist_by_value = texts.base.outside_values.is_some()
                 && was.is_some() != record.is_some()
-                && address.as_str().contains('[');
+                && texts.base.may_be_instance(address);
 
             // The branch means to move a record that is no longer there.
             let is_moved = |it: &NodeSummary| texts.own.would_take(address, &it.type_name);
@@ -331,6 +332,22 @@ impl Comparison {
                 let in_base = texts.base.digests_of(item);
                 case.evidence.writer =
                     history.writer(write, case.recorded.as_ref(), in_base.as_ref());
+            }
+        }
+    }
+
+    /// A node that would take over a record is the work of others if that record is. Its base may
+    /// have a `moved` block that waits for another branch.
+    fn follow_moves(&mut self, own: &CommitConfig) {
+        for (to, from) in &own.moves_of_branch {
+            let former = self.cases.get(&Item::Node(from.clone()));
+            let former = former.filter(|it| it.owner() == Owner::Others);
+            let former = former.map(|it| (it.evidence.writer, it.author.clone()));
+
+            if let Some((writer, author)) = former
+                && let Some(case) = self.cases.get_mut(&Item::Node(to.clone()))
+            {
+                (case.evidence.writer, case.author) = (writer, author);
             }
         }
     }

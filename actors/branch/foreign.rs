@@ -79,7 +79,7 @@ impl Item {
 
     /// Returns the text by which the log and the mark of the newest job know it. That of a part of
     /// an output continues that of the part around it with a `/`.
-    pub(super) fn id(&self) -> String {
+    pub(crate) fn id(&self) -> String {
         match self {
             Self::Node(address) => format!("node:{address}"),
             Self::Output(part) => Self::id_of_output(&part.id()),

@@ -4,7 +4,7 @@
 //! texts, and an edit there would not show. So its provider upgrades it first, only in memory.
 
 use crate::graph::{PluginInfo, SchemaRegistry, TypedSchema};
-use crate::plugin::{Plugin, Plugins};
+use crate::plugin::{Plugin, Plugins, own_runtime};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::record::Attributes;
 use pravo_model::{Diagnostic, Mode, Record, Spelling};
@@ -33,7 +33,7 @@ impl ComparedRecords {
     ///
     /// # Errors
     /// Fails if a provider can't upgrade one before it is configured.
-    pub async fn upgrade(
+    pub fn upgrade(
         &mut self,
         installed: &BTreeMap<String, PluginInfo>,
         plugins: &dyn Plugins,
@@ -54,7 +54,8 @@ impl ComparedRecords {
         }
 
         for (source, records) in by_source {
-            let launched = plugins.launch(source).await;
+            let runtime = own_runtime().map_err(RunError::failed)?;
+            let launched = runtime.block_on(plugins.launch(source));
             let plugin = launched.map_err(|_| not_upgraded(records[0].0, spelling))?;
 
             let upgrade_all = async {
@@ -69,8 +70,8 @@ impl ComparedRecords {
                 }
                 Ok::<_, RunError>(())
             };
-            let result = upgrade_all.await;
-            plugin.close().await;
+            let result = runtime.block_on(upgrade_all);
+            runtime.block_on(plugin.close());
             result?;
         }
         Ok(())

@@ -61,6 +61,7 @@ use pravo_plan::saved::PlanPart;
 use pravo_plan::{Plan, usage};
 use pravo_store::{ApplyIntent, Records, Versioned};
 use side_effects::SideEffects;
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -235,6 +236,7 @@ async fn apply_part(
         neighbours: Neighbours::default(),
         side_effects: SideEffects::default(),
         losses: 0,
+        unwritten_outputs: RefCell::default(),
     };
 
     let started = std::time::Instant::now();
@@ -295,6 +297,8 @@ struct ApplyRun<'a> {
     side_effects: SideEffects,
     /// The number of steps so far that destroyed an object.
     losses: usize,
+    /// The IDs of the parts of outputs that it has left as they were, although its plan edits them.
+    unwritten_outputs: RefCell<BTreeSet<String>>,
 }
 
 impl ApplyRun<'_> {
@@ -595,6 +599,7 @@ impl ApplyRun<'_> {
             status,
             summary,
             errors,
+            unwritten_outputs: self.unwritten_outputs.take(),
         };
 
         let closed = self.transaction.send(close).await;

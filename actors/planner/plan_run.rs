@@ -376,11 +376,13 @@ impl<'a> PlanRun<'a> {
     async fn log(&self, summary: Result<String, &RunError>) -> Option<String> {
         let close = match summary {
             Ok(summary) => Close {
+                unwritten_outputs: Default::default(),
                 status: Status::Planned,
                 summary,
                 errors: Vec::new(),
             },
             Err(error) => Close {
+                unwritten_outputs: Default::default(),
                 status: Status::Failed,
                 summary: "the plan failed".to_owned(),
                 errors: error

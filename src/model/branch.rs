@@ -95,6 +95,14 @@ impl Record {
         let note = self.extras.branch.as_deref()?;
         (self.extras.commit.as_deref() == Some(&note.commit.hash)).then_some(note)
     }
+
+    /// Names the commit that has written it. The note of any other commit ends with that.
+    pub fn set_commit(&mut self, commit: Option<&Commit>) {
+        self.extras.commit = commit.map(|it| it.hash.as_str().into());
+        if self.branch_note().is_none() {
+            self.extras.branch = None;
+        }
+    }
 }
 
 impl BranchEdits {
@@ -132,7 +140,11 @@ impl WriteOrigin<'_> {
                 || is.arguments.is_none()
                 || changes_object && (was.provider != is.provider || was.files != is.files);
             let is_of_branch = |it: &PlannedEdit| {
-                it.moved_from.is_some() || counts_version && was.version != is.version
+                let in_base = it.base.as_ref().and_then(|it| it.provider.as_ref());
+                let had_provider_of_base = in_base.is_some() && in_base == was.provider.as_ref();
+                it.moved_from.is_some()
+                    || counts_version && was.version != is.version
+                    || had_provider_of_base && was.provider != is.provider
             };
             !is_edited && !planned.is_some_and(is_of_branch)
         };

@@ -18,6 +18,7 @@ mod twins;
 mod workplace;
 
 use crate::support::judge::EXCLUSIONS;
+use crate::support::world::chosen_seeds;
 use play::{Outcome, play};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
@@ -36,14 +37,6 @@ const THREADS: usize = 4;
 
 /// A failure is printed as it is once it has shrunk for this long.
 const TIME_TO_SHRINK: Duration = Duration::from_secs(120);
-
-fn seeds() -> RangeInclusive<u64> {
-    let Ok(range) = std::env::var("PRAVO_SEEDS") else {
-        return 1..=SEEDS;
-    };
-    let (first, last) = range.split_once('-').unwrap_or((&range, &range));
-    first.parse().unwrap()..=last.parse().unwrap()
-}
 
 fn drawn(seed: u64) -> impl ValueTree<Value = Story> {
     let mut runner = TestRunner::new(Config {
@@ -138,7 +131,7 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
 #[ignore = "needs git; .ci/run runs it"]
 fn random_stories_keep_the_invariants() {
     let started = Instant::now();
-    let outcomes = play_all(seeds());
+    let outcomes = play_all(chosen_seeds().unwrap_or(1..=SEEDS));
     let counts = counts(&outcomes, started.elapsed());
 
     let mut outcomes = outcomes.into_iter();

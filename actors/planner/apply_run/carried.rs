@@ -141,7 +141,7 @@ impl ApplyRun<'_> {
                     ..planned.clone()
                 };
                 record.extras.is_planned_import = false;
-                record.extras.commit = commit.map(|it| it.hash.as_str().into());
+                record.set_commit(commit);
                 record
             })
     }

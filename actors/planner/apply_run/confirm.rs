@@ -38,7 +38,7 @@ impl ApplyRun<'_> {
             extras.moved_from.clear();
             extras.move_history = None;
             extras.is_planned_import = false;
-            extras.commit = commit.map(|it| it.hash.as_str().into());
+            stored.value.set_commit(commit);
 
             let written = locker
                 .state()

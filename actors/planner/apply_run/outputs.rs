@@ -9,7 +9,7 @@ use crate::planner::gather::outputs::{recorded_output, recorded_outputs};
 use crate::run::RunError;
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Output, Outputs, json};
 use pravo_plan::OutputValue;
-use pravo_plan::outputs::parts::{self, WrittenPart};
+use pravo_plan::outputs::parts::{self, OutputPart, WrittenPart};
 use pravo_spec::OutputDecl;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -29,6 +29,13 @@ impl ApplyRun<'_> {
             .update_outputs(|it| self.write_into(it, &changes))
             .await?;
 
+        // A later plan would take whatever such a part has for the work of this one.
+        let mut unwritten = self.plan.outputs.edited_parts();
+        unwritten.retain(|it| overtaken.contains(it) || !changes.contains_key(&it.name));
+        self.unwritten_outputs
+            .replace(unwritten.iter().map(OutputPart::id).collect());
+
+        let overtaken = BTreeSet::from_iter(overtaken.iter().map(|it| it.name.as_str()));
         for name in &overtaken {
             let name = self.context.graph.spelling.syntax.output_name(name);
             self.warn(format!(
@@ -51,13 +58,13 @@ impl ApplyRun<'_> {
         Ok(outputs)
     }
 
-    /// Gives the current outputs their new values. Returns those of which another apply has changed
-    /// a part that this one was to write beside other branches. That part stays as it is.
+    /// Gives the current outputs their new values. Returns the parts that another apply has changed
+    /// since this one planned to write them beside other branches. They stay as they are.
     fn write_into(
         &self,
         outputs: &mut Outputs,
         new: &NewValues,
-    ) -> Result<BTreeSet<String>, RunError> {
+    ) -> Result<BTreeSet<OutputPart>, RunError> {
         let mut overtaken = BTreeSet::new();
         for (name, new) in new {
             let mut value = new.clone();
@@ -80,7 +87,7 @@ impl ApplyRun<'_> {
                     found == at(expected) || found == at(new.as_ref().map(|it| &it.value))
                 };
                 let (free, taken): (Vec<_>, Vec<_>) = parts.iter().partition(is_free);
-                overtaken.extend(taken.first().map(|_| name.clone()));
+                overtaken.extend(taken.iter().map(|it| OutputPart::new(name, &it.keys)));
                 value = parts::merged(current.as_ref(), new.as_ref(), free);
             }
 

@@ -4,6 +4,7 @@
 //! has written meanwhile keeps its note until the next apply.
 
 use super::actor_ended;
+use crate::branch::Item;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::WriteBack;
@@ -12,7 +13,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::branch::{SettledLog, SettledNote};
 use pravo_model::{Address, NewestJobMark, TransactionId, TransactionKind};
 use pravo_plan::Plan;
-use pravo_store::{InheritLocks, Versioned};
+use pravo_store::{InheritLocks, Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of records that are written at the same time.
@@ -23,11 +24,19 @@ pub(super) async fn end_notes(context: &RunContext, plan: &Plan) -> Result<(), R
     let Some(settlement) = &plan.settlement else {
         return Ok(());
     };
-    tokio::try_join!(
-        end_in_records(context, &settlement.records),
-        end_in_log(context, &settlement.log)
-    )?;
-    Ok(())
+    let addresses = Vec::from_iter(settlement.records.keys().cloned());
+    let stored = context.locker.state().some_records(&addresses).await?;
+
+    // The log notes that a closed branch has moved a record away, until that record is back.
+    let mut log = settlement.log.clone();
+    let recorded = BTreeSet::from_iter(stored.keys().map(|it| Item::Node(it.clone()).id()));
+    log.open.retain(|_, items| {
+        items.retain(|it| !recorded.contains(it));
+        !items.is_empty()
+    });
+
+    let in_records = end_in_records(context, &settlement.records, &stored);
+    tokio::try_join!(in_records, end_in_log(context, &log)).map(drop)
 }
 
 /// Says in the mark of the newest job that the log has notes, if this apply writes the first. A
@@ -43,13 +52,8 @@ pub(super) async fn announce_notes(context: &RunContext, plan: &Plan) -> Result<
 async fn end_in_records(
     context: &RunContext,
     notes: &BTreeMap<Address, SettledNote>,
+    stored: &Records,
 ) -> Result<(), RunError> {
-    if notes.is_empty() {
-        return Ok(());
-    }
-
-    let addresses = Vec::from_iter(notes.keys().cloned());
-    let stored = context.locker.state().some_records(&addresses).await?;
     let txn = TransactionId::make(context.nodes.clock.as_ref());
     let transaction = context.transaction(&txn, TransactionKind::Apply).start();
 

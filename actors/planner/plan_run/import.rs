@@ -57,6 +57,7 @@ pub(in crate::planner) async fn import(
     };
 
     let close = Close {
+        unwritten_outputs: Default::default(),
         status,
         summary: summary.to_owned(),
         errors,

@@ -75,7 +75,8 @@ impl Planned {
         };
 
         // Reads and moves are no changes, but they can only be approved in a stored plan.
-        let draft = if options.store && (self.document.has_work() || needs_approval) {
+        let draft = if options.store && (self.document.plan().has_work_to_apply() || needs_approval)
+        {
             Some(store.draft(&self.context, &self.document.saved, options)?)
         } else {
             None

@@ -73,10 +73,9 @@ impl Compared {
         // A process that was started early belongs to the actors.
         let mut processes = processes.clone();
         processes.early = Default::default();
-        let upgrade = self
+        Ok(self
             .records
-            .upgrade(installed, &processes, &pending_run.spelling);
-        pending_run.context.wait(upgrade)
+            .upgrade(installed, &processes, &pending_run.spelling)?)
     }
 
     fn recorded<'a>(&'a self, pending_run: &'a PendingRun<'_>) -> Recorded<'a> {

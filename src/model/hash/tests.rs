@@ -143,3 +143,35 @@ fn where_a_provider_points_is_what_is_set_and_not_sensitive() {
     let number = Number::parse("1.0").unwrap();
     assert_eq!(number.as_str(), "1");
 }
+
+#[test]
+fn an_unset_argument_of_another_version_changes_no_hash() {
+    let version = |names: &[&str]| {
+        let attributes = Vec::from_iter(names.iter().map(|it| attribute(it, Type::String)));
+        let inner = Block {
+            attributes: attributes.clone(),
+            ..Block::default()
+        };
+        Block {
+            attributes,
+            blocks: vec![nested("rule", Nesting::List, inner)],
+            ..Block::default()
+        }
+    };
+    let (old, new) = (version(&["name"]), version(&["name", "tier"]));
+    let of_old = serde_json::json!({"name": "a", "rule": [{"name": "b"}]});
+    let of_new =
+        serde_json::json!({"name": "a", "tier": "x", "rule": [{"name": "b", "tier": "x"}]});
+    let (unset, set) = (
+        json::from_plain(&of_old).unwrap(),
+        json::from_plain(&of_new).unwrap(),
+    );
+
+    let plain = |config, block| config_hash(config, block, &[]).unwrap();
+    let like =
+        |config, block, recorded| config_hash_like(config, block, &[], Some(recorded)).unwrap();
+    assert_ne!(plain(&unset, &new), plain(&unset, &old));
+    assert_eq!(like(&unset, &new, &of_old), plain(&unset, &old));
+    assert_eq!(like(&unset, &old, &of_new), plain(&unset, &new));
+    assert_ne!(like(&set, &new, &of_old), plain(&unset, &old));
+}

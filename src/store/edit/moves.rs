@@ -199,8 +199,7 @@ impl Edit {
         // by hand writes no note, so it keeps the one that says so already.
         let is_by_hand = renames.is_confirmed() && !self.is_for_apply;
         if is_moved && (self.is_for_apply || is_by_hand && record.branch_note().is_none()) {
-            let commit = self.locker.holder().commit.as_ref();
-            next.extras.commit = commit.map(|it| it.hash.as_str().into());
+            next.set_commit(self.locker.holder().commit.as_ref());
         }
 
         if self.is_for_apply {

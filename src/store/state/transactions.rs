@@ -141,6 +141,22 @@ impl OpenTransaction {
         self.stored.value.failed.clone_from(failed);
     }
 
+    /// Takes back the claim to have written some parts of outputs, which are given by their IDs.
+    pub fn disown_outputs(&mut self, unwritten: &BTreeSet<String>) {
+        let transaction = &mut self.stored.value;
+        transaction.outputs.retain(|it| !unwritten.contains(it));
+
+        // The note of a branch may be for a larger part than the one that it writes.
+        let written = &transaction.outputs;
+        if let Some(edits) = &mut transaction.branch {
+            edits.outputs.retain(|noted, _| {
+                let inside = format!("{noted}/");
+                let mut later = written.range(inside.clone()..);
+                written.contains(noted) || later.next().is_some_and(|it| it.starts_with(&inside))
+            });
+        }
+    }
+
     /// Adds an error message, which must already be masked.
     pub fn add_error(&mut self, text: &str) {
         let error = self.stored.value.error.get_or_insert_default();

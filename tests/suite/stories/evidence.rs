@@ -32,6 +32,8 @@ pub(super) struct History {
     /// The `id`s of the objects that an open branch has made or changed.
     pub(super) unmerged: BTreeSet<String>,
     pub(super) has_open_branch: bool,
+    /// The branches that were squashed into `main` since that was last applied.
+    pub(super) squashed: Vec<String>,
     /// True if the last step on `main` has applied all of it.
     pub(super) is_main_applied: bool,
     /// True if a commit of `main` has not been applied as a whole.

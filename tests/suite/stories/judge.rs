@@ -335,7 +335,15 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
 
         // In CUE, an output over the instances of a module counts as reading all that is in them.
         let reads_all = seen.root.language == Language::Cue && seen.root.is_in_module(number);
-        seen.root.resources.get(&number).is_some_and(exists)
+
+        // A list has no keys by which branches could share it, and the warning says so.
+        let mut warnings = seen.printed.lines().filter(|it| it.contains("output"));
+        let is_left_to_others = seen.history.has_open_branch
+            && warnings
+                .any(|it| it.contains(&format!("output.{output}")) || it.ends_with("left alone"));
+
+        !is_left_to_others
+            && seen.root.resources.get(&number).is_some_and(exists)
             && (!reads_all || resources.all(|it| !seen.root.is_in_module(it.number) || exists(it)))
     })
 }

@@ -136,10 +136,13 @@ impl Player {
         self.history.is_main_applied = code == Some(0) && step.command.is_whole();
         self.history.has_skipped_commit |= !self.history.is_main_applied;
 
+        let is_settled = self.history.is_main_applied && self.has_applied;
+        if is_settled {
+            self.history.squashed.clear();
+        }
+
         // `-skip-unmerged` may have left a rename to a branch, so the old names are still needed.
-        let may_have_left_work =
-            self.history.has_open_branch || step.command == Command::SkipUnmerged;
-        if self.history.is_main_applied && !may_have_left_work && self.has_applied {
+        if is_settled && !self.history.has_open_branch {
             self.root.tidy_up();
             self.history.relabelled.clear();
         }
@@ -175,6 +178,7 @@ impl Player {
             self.place.git(&format!("branch -qD {branch}"));
             self.place.git("reflog expire --expire=now --all");
             self.place.git("prune");
+            self.history.squashed.push(branch.to_owned());
             return;
         }
 
@@ -212,7 +216,14 @@ impl Player {
             Command::Destroy => "-destroy".to_owned(),
             Command::DestroyTarget(it) => format!("-destroy {}", each("-only", it)),
             Command::OpenBranch | Command::SquashedBranch => "-base main".to_owned(),
-            Command::SkipUnmerged => "-skip-unmerged".to_owned(),
+            Command::SkipUnmerged => {
+                let closed = self
+                    .history
+                    .squashed
+                    .iter()
+                    .map(|it| format!(" -closed={it}"));
+                format!("-skip-unmerged{}", String::from_iter(closed))
+            }
         }
     }
 

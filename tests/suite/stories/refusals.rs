@@ -27,6 +27,10 @@ const REASONS: &[Reason] = &[
     }),
     ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
+    ("is not live in full", |it| it.history.has_open_branch),
+    ("this plan undoes what the branch", |it| {
+        it.history.has_open_branch || !it.history.squashed.is_empty()
+    }),
     ("is not declared, but records need it", |it| {
         it.history.has_open_branch
     }),

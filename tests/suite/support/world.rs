@@ -242,3 +242,10 @@ pub(crate) fn platform() -> String {
     let machine = std::env::consts::ARCH.replace("x86_64", "amd64");
     format!("{system}_{}", machine.replace("aarch64", "arm64"))
 }
+
+/// Returns the seeds that `PRAVO_SEEDS=FIRST-LAST` chooses for a random test.
+pub(crate) fn chosen_seeds() -> Option<std::ops::RangeInclusive<u64>> {
+    let range = std::env::var("PRAVO_SEEDS").ok()?;
+    let (first, last) = range.split_once('-').unwrap_or((&range, &range));
+    Some(first.parse().unwrap()..=last.parse().unwrap())
+}

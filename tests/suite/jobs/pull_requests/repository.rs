@@ -1,10 +1,11 @@
 //! A folder in git whose parts each lie in a file of their own, so that branches merge cleanly.
 
 use crate::support::estate::{Estate, PROVIDER_BLOCKS};
-use crate::support::folder::{folder, thing};
+use crate::support::folder::thing;
 use crate::support::world::text;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::fs;
 
 /// The servers with these numbers read the size of the network.
 pub(super) const READERS: [Part; 2] = [Part::Server(0), Part::Server(1)];
@@ -15,6 +16,7 @@ resource "test_thing" "key" {
   name     = each.key
   size     = file(each.key)
 }
+output "keys" { value = { for name, it in test_thing.key : name => it.size } }
 resource "test_thing" "tagged" {
   provider = test.tagged
   name     = "tagged"
@@ -100,11 +102,16 @@ impl Part {
 impl Repository {
     /// Makes the branch `main` with these parts, and applies it.
     pub(super) fn new(first: &Numbers) -> Self {
-        let estate = folder();
+        let estate = Estate::with_mirror();
         let world = &estate.world;
         world.write("main.tf", [PROVIDER_BLOCKS, FIXED].concat());
-        world.write(".gitignore", "/*\n!/*.tf\n!/keys\n!/.gitignore\n");
+        world.write(
+            ".gitignore",
+            "/*\n!/*.tf\n!/keys\n!/.terraform.lock.hcl\n!/.gitignore\n",
+        );
         world.shell("git config --global user.name t; git config --global user.email t@example.com; git init -qb main");
+
+        estate.ends(0, "init");
 
         let repository = Self { estate };
         repository.commit(first, "first");
@@ -127,10 +134,18 @@ impl Repository {
         self.git(&format!("add -A; git commit -q --allow-empty -m {message}"));
     }
 
+    /// Commits the lock file with a newer release, on the branch that is checked out.
+    pub(super) fn upgrade_provider(&self, number: u32) {
+        self.estate.release(&format!("1.0.{number}"));
+        self.estate.ends(0, "init -upgrade");
+        self.git("commit -qam upgrade");
+    }
+
     /// Runs a shell command on the last commit of a branch. Any but `main` gives the job its name.
     pub(super) fn job(&self, branch: &str, line: &str) -> Outcome {
         self.git(&format!("checkout -q --detach {branch}"));
-        let mut command = self.estate.command_of("sh", &["-ec", line]);
+        let script = format!("pravo init > /dev/null\n{line}");
+        let mut command = self.estate.command_of("sh", &["-ec", &script]);
         command.env("PLUGIN_UNIX_SOCKET_DIR", &self.estate.world.dir);
         if branch != "main" {
             command.env("PRAVO_BRANCH", branch);
@@ -143,19 +158,40 @@ impl Repository {
         }
     }
 
+    /// Returns the notes of branches that the records and the mark of the newest job have.
+    pub(super) fn notes(&self) -> Vec<Value> {
+        let records = fs::read_dir(self.estate.world.dir.join("pravo.state/resources")).unwrap();
+        let read = |path| serde_json::from_slice::<Value>(&fs::read(path).unwrap()).unwrap();
+        let of_records = records.map(|it| read(it.unwrap().path())["branch"].take());
+
+        let mut mark = read(self.estate.world.dir.join("pravo.state/newest.json"));
+        let notes = of_records.chain([mark["settled"]["open"].take()]);
+        notes.filter(|it| !it.is_null()).collect()
+    }
+
+    /// Returns the instances that the output over all of them lists, with their sizes.
+    pub(super) fn listed_keys(&self) -> Numbers {
+        let file = self.tfstate();
+        let listed = file["outputs"]["keys"]["value"].as_object().unwrap().iter();
+        let part = |name: &str| Part::Key(name["keys/".len()..].parse().unwrap());
+        listed
+            .map(|(name, size)| (part(name), number(size)))
+            .collect()
+    }
+
+    fn tfstate(&self) -> Value {
+        serde_json::from_str(&self.estate.world.read("terraform.tfstate")).unwrap()
+    }
+
     /// Returns the parts as Terraform's file has them.
     pub(super) fn live(&self) -> Numbers {
-        let file: Value =
-            serde_json::from_str(&self.estate.world.read("terraform.tfstate")).unwrap();
-        let number = |value: &Value| value.to_string().trim_matches('"').parse::<u32>().unwrap();
+        let file = self.tfstate();
         let after = |start, name: &str| Some(name.strip_prefix(start)?.parse::<u32>().unwrap());
 
         let mut live = Numbers::new();
         for (name, output) in file["outputs"].as_object().unwrap() {
-            live.insert(
-                Part::Output(after("o", name).unwrap()),
-                number(&output["value"]),
-            );
+            let part = after("o", name).map(Part::Output);
+            live.extend(part.map(|it| (it, number(&output["value"]))));
         }
         for block in file["resources"].as_array().unwrap() {
             for instance in block["instances"].as_array().unwrap() {
@@ -179,4 +215,8 @@ impl Repository {
         }
         live
     }
+}
+
+fn number(value: &Value) -> u32 {
+    value.to_string().trim_matches('"').parse().unwrap()
 }

@@ -5,7 +5,10 @@ use crate::support::world::Dice;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
-const ON_MAIN: &str = "pravo apply -skip-unmerged -auto-approve";
+/// The jobs of main, as in the example workflows. A plan without changes is not stored.
+const ON_MAIN: &str =
+    "pravo plan -skip-unmerged $CLOSED -store -out main.plan -format markdown > plan.md
+    if grep -q '^- Stored as' plan.md; then pravo apply -stored; else pravo apply main.plan; fi";
 
 /// The exit code of a job that meets the work of others.
 const REFUSED: i32 = 3;
@@ -27,6 +30,8 @@ pub(super) struct Week {
     main: Numbers,
     live: Numbers,
     open: Vec<PullRequest>,
+    /// The names of the pull requests that are merged or closed.
+    closed: Vec<String>,
     /// The open pull request that has last changed a part.
     owners: BTreeMap<Part, String>,
     serial: u32,
@@ -50,20 +55,6 @@ fn take_from(numbers: &mut Numbers, source: &Numbers, parts: &BTreeSet<Part>) {
     numbers.extend(source.iter().filter(|(part, _)| parts.contains(part)));
 }
 
-/// Returns the commands that some lines advise, as one line of a shell for each.
-fn advice<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    let script = |line: &str| {
-        let commands = line.split("\"pravo ").skip(1);
-        let commands = commands.map(|it| it.trim_end_matches(" and then ").trim_end_matches('"'));
-        let commands = Vec::from_iter(commands.map(|it| format!("pravo {it}")));
-        format!("{} -auto-approve", commands.join("; "))
-    };
-    lines
-        .filter(|it| it.contains("-target="))
-        .map(script)
-        .collect()
-}
-
 impl Week {
     pub(super) fn new(seed: u64, has_opentofu: bool) -> Self {
         let parts = [Part::Network, Part::Address, Part::Provider].into_iter();
@@ -77,6 +68,7 @@ impl Week {
             live: main.clone(),
             main,
             open: Vec::new(),
+            closed: Vec::new(),
             owners: BTreeMap::new(),
             serial: 10,
             story: format!("seed {seed}\n"),
@@ -85,9 +77,10 @@ impl Week {
 
     pub(super) fn play(mut self, events: usize) {
         for _ in 0..events {
-            let (event, at) = (self.dice.below(20), self.dice.index(self.open.len()));
+            let (event, at) = (self.dice.below(21), self.dice.index(self.open.len()));
             match event {
-                _ if event == 0 => self.run_main(),
+                0 => self.run_main(),
+                20 => self.upgrade(),
                 _ if event == 1 && self.has_opentofu => self.turn_of_opentofu(),
                 _ if self.open.is_empty() || event < 5 && self.open.len() < 4 => self.open(),
                 ..=10 => self.apply(at),
@@ -109,6 +102,16 @@ impl Week {
             plain.code == 0 && self.live == self.main,
             "work is left in the end",
         );
+
+        let mut keys = self.main.clone();
+        keys.retain(|part, _| matches!(part, Part::Key(_)));
+        self.check(
+            self.repository.listed_keys() == keys,
+            "the output is out of date",
+        );
+
+        let notes = self.repository.notes();
+        self.check(notes.is_empty(), &format!("notes are left: {notes:?}"));
     }
 
     fn open(&mut self) {
@@ -221,6 +224,9 @@ impl Week {
         };
         let meets_others = reached.iter().any(is_of_others) || self.lags_behind_network(&reached);
 
+        // An output that others have changed too is left to main.
+        due.retain(|it| !matches!(it, Part::Output(_)) || !is_of_others(it));
+
         let (before, code) = (self.live.clone(), self.job(&pull.name, line).code);
         self.check(
             code != REFUSED || meets_others,
@@ -230,10 +236,10 @@ impl Week {
         for part in differing(&before, &self.live) {
             let owner = self.owners.get(&part);
             let is_unchanged = before.get(&part) == pull.base.get(&part);
-            let may_overtake = pull.is_up_to_date || matches!(part, Part::Output(_));
-            let is_free = owner.map_or(is_unchanged && due.contains(&part) || may_overtake, |it| {
-                *it == pull.name
-            });
+            let is_free = owner.map_or(
+                is_unchanged && due.contains(&part) || pull.is_up_to_date,
+                |it| *it == pull.name,
+            );
             self.check(is_free, &format!("{part:?} was the work of others"));
             self.check(
                 self.live.get(&part) == pull.own.get(&part),
@@ -289,13 +295,13 @@ impl Week {
 
         self.story += &format!("{} is merged; squashed: {is_squashed}\n", pull.name);
         self.leave(at);
-        self.run_main();
+        self.queue_main();
     }
 
     fn close(&mut self, at: usize) {
         self.story += &format!("{} is closed\n", self.open[at].name);
         self.leave(at);
-        self.run_main();
+        self.queue_main();
     }
 
     fn leave(&mut self, at: usize) {
@@ -303,11 +309,32 @@ impl Week {
         self.owners.retain(|_, owner| *owner != name);
         self.repository
             .git(&format!("checkout -q main; git branch -qD {name}"));
+        self.closed.push(name);
     }
 
-    /// Lets OpenTofu apply an edit of main, which is allowed while no open branch is applied.
+    /// Lets a bot's pull request take a newer provider. It is planned, and merged without an apply.
+    fn upgrade(&mut self) {
+        self.serial += 1;
+        self.repository.git("checkout -qB bot main");
+        self.repository.upgrade_provider(self.serial);
+        self.story += "the provider is upgraded\n";
+
+        let code = self.job("bot", "pravo plan -base main -read-only").code;
+        let may_meet_others = !self.pending().is_empty();
+        self.check(
+            code == 0 || code == REFUSED && may_meet_others,
+            "the upgrade is refused",
+        );
+
+        self.repository
+            .git("checkout -q main; git merge -q --squash bot; git commit -qm bot");
+        self.open.iter_mut().for_each(|it| it.is_up_to_date = false);
+        self.queue_main();
+    }
+
+    /// Lets OpenTofu apply an edit of main, which is allowed while only main is live.
     fn turn_of_opentofu(&mut self) {
-        if !self.owners.is_empty() {
+        if !self.owners.is_empty() || !self.pending().is_empty() {
             return;
         }
         self.serial += 1;
@@ -319,7 +346,9 @@ impl Week {
             (pull.is_up_to_date, pull.is_applied) = (false, false);
         }
 
-        let code = self.job("main", "tofu apply -auto-approve -no-color").code;
+        let code = self
+            .job("main", "tofu init; tofu apply -auto-approve -no-color")
+            .code;
         self.check(code == 0 && self.live == self.main, "OpenTofu fails");
     }
 
@@ -330,71 +359,55 @@ impl Week {
         parts
     }
 
-    /// Runs the job on main, and follows its advice on the branches that are no longer open.
-    fn run_main(&mut self) {
-        for _ in 0..4 {
-            let report = self.job(
-                "main",
-                "pravo plan -skip-unmerged -read-only -detailed-exitcode",
-            );
-            let is_of_open = |line: &&str| {
-                self.open
-                    .iter()
-                    .any(|it| line.contains(&format!("\"{}\"", it.name)))
-            };
-            let commands = advice(report.printed.lines().filter(|it| !is_of_open(it)));
-
-            let has_work = !self.pending().is_empty();
-            let is_told = report.code == 2 || report.code == 0 && !commands.is_empty();
-            self.check(!has_work || is_told, "main overlooks its work");
-            if report.code == 0 && commands.is_empty() {
-                return;
-            }
-
-            // pravo can't tell whose a change is if main has edited it while its branch was open.
-            let is_edited_twice = |pull: &PullRequest| {
-                let mut edited = differing(&pull.base, &self.main).into_iter();
-                edited.any(|it| self.owners.get(&it) == Some(&pull.name))
-            };
-            let must_wait = READERS.iter().any(|it| self.owners.contains_key(it))
-                && self.pending().contains(&Part::Network);
-            let may_stay_red = must_wait || self.open.iter().any(is_edited_twice);
-            let follows_network = report.printed.contains("test_thing.s0")
-                || report.printed.contains("test_thing.s1");
-            self.check(
-                has_work || may_stay_red || follows_network || report.code == 0,
-                "main is red without work",
-            );
-
-            let before = self.live.clone();
-            for command in commands.iter().map(String::as_str).chain([ON_MAIN]) {
-                let code = self.job("main", command).code;
-                self.check(
-                    code == 0 || code == REFUSED && must_wait,
-                    "the command fails",
-                );
-            }
-            for part in differing(&before, &self.live) {
-                let is_free = !self.owners.contains_key(&part)
-                    && self.live.get(&part) == self.main.get(&part);
-                self.check(is_free, &format!("main has undone {part:?}"));
-            }
-            if may_stay_red {
-                return;
-            }
+    /// Runs the job of main, unless the queue drops it.
+    fn queue_main(&mut self) {
+        if self.dice.below(4) == 0 {
+            self.story += "  the job of main is dropped\n";
+        } else {
+            self.run_main();
         }
-        self.check(false, "main does not get green");
+    }
+
+    fn run_main(&mut self) {
+        // pravo can't tell whose a change is if main has edited it while its branch was open.
+        let is_edited_twice = |pull: &PullRequest| {
+            let mut edited = differing(&pull.base, &self.main).into_iter();
+            edited.any(|it| self.owners.get(&it) == Some(&pull.name))
+        };
+        let must_wait = READERS.iter().any(|it| self.owners.contains_key(it))
+            && self.pending().contains(&Part::Network);
+        let may_wait = must_wait || self.open.iter().any(is_edited_twice);
+
+        let closed = String::from_iter(self.closed.iter().map(|it| format!(" -closed={it}")));
+        let before = self.live.clone();
+        let outcome = self.job("main", &format!("CLOSED='{closed}'; {ON_MAIN}"));
+
+        // A branch that changes the network also writes its readers, which main may have edited.
+        let follows_network = self.owners.contains_key(&Part::Network)
+            && ["test_thing.s0", "test_thing.s1"]
+                .iter()
+                .any(|it| outcome.printed.contains(it));
+        match outcome.code {
+            0 => self.check(self.pending().is_empty(), "main is green with work left"),
+            REFUSED => self.check(may_wait || follows_network, "main is red without grounds"),
+            _ => self.check(false, "the job of main fails"),
+        }
+
+        for part in differing(&before, &self.live) {
+            let is_free =
+                !self.owners.contains_key(&part) && self.live.get(&part) == self.main.get(&part);
+            self.check(is_free, &format!("main has undone {part:?}"));
+        }
     }
 
     fn job(&mut self, branch: &str, line: &str) -> Outcome {
+        let listed = self.repository.listed_keys();
         let outcome = self.repository.job(branch, line);
         let deeds = self.repository.estate.deeds();
+        let line = line.lines().next().unwrap_or_default();
         self.story += &format!("  {branch}: {line}: exit {}, {deeds:?}\n", outcome.code);
-        for line in outcome.printed.lines().filter(|it| {
-            it.starts_with("Error")
-                || it.starts_with("Warning: left")
-                || it.starts_with("Warning: not")
-        }) {
+        let is_message = |line: &&str| line.starts_with("Error") || line.starts_with("Warning");
+        for line in outcome.printed.lines().filter(is_message) {
             self.story += &format!("    {line}\n");
         }
 
@@ -403,6 +416,13 @@ impl Week {
             "a rename has touched its object",
         );
         self.live = self.repository.live();
+
+        let still_listed = self.repository.listed_keys();
+        let mut existing = listed.keys().filter(|it| self.live.contains_key(it));
+        self.check(
+            existing.all(|it| still_listed.contains_key(it)),
+            "the output has lost an instance",
+        );
         outcome
     }
 

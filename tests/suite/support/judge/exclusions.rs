@@ -21,28 +21,10 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.line.is_apply(),
     },
     Exclusion {
-        name: "main-undoes-an-open-branch",
-        invariant: Invariant::Contained,
-        what: "open branch",
-        fits: |run| !run.options().has("base") && !run.options().has("skip-unmerged"),
-    },
-    Exclusion {
-        name: "reader-of-left-out-work-fails-in-its-apply",
-        invariant: Invariant::NotRefused,
-        what: "is still not known",
-        fits: |run| run.says("left as they are, because"),
-    },
-    Exclusion {
         name: "listing-calls-a-stale-plan-pending",
         invariant: Invariant::OneVerdict,
         what: " pending ",
         fits: |run| run.says("-allow-skipped"),
-    },
-    Exclusion {
-        name: "merged-branch-counts-as-open",
-        invariant: Invariant::Complete,
-        what: "the text",
-        fits: |run| run.says("left as they are, because the branch"),
     },
     Exclusion {
         name: "plan-is-stale-by-its-own-move",
@@ -52,27 +34,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             run.code == Some(3)
                 && run.shown().iter().any(|it| it.action.contains("moved"))
                 && (run.says("changed while it waited") || run.says("is stale"))
-        },
-    },
-    Exclusion {
-        name: "upgrade-refuses-each-branch",
-        invariant: Invariant::NotRefused,
-        what: "after an upgrade",
-        fits: |run| {
-            run.says("this branch needs")
-                || run.says("because others have changed them") && run.says("could not know all")
-        },
-    },
-    Exclusion {
-        name: "branch-is-refused-for-its-own-provider",
-        invariant: Invariant::NotRefused,
-        what: "this branch needs",
-        fits: |run| {
-            let previous = run.previous.as_ref();
-            previous.is_some_and(|it| {
-                it.printed
-                    .contains("not checked, because the configuration")
-            })
         },
     },
     Exclusion {
@@ -88,18 +49,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.line.is_destroy() && run.says("cannot be configured before"),
     },
     Exclusion {
-        name: "branch-takes-a-value-out-of-an-output",
-        invariant: Invariant::Outputs,
-        what: "has lost",
-        fits: |run| run.options().has("base") && run.says("left as they are, because"),
-    },
-    Exclusion {
-        name: "branch-needs-a-second-apply",
-        invariant: Invariant::Complete,
-        what: "has work left",
-        fits: |run| run.line.has("base") && run.says("left as they are, because"),
-    },
-    Exclusion {
         name: "edge-in-the-text-orders-no-delete",
         invariant: Invariant::InOrder,
         what: "uses it in the text",
@@ -110,14 +59,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Contained,
         what: "in another instance of the module: Delete",
         fits: |run| run.is_in_folder && run.options().is_destroy(),
-    },
-    Exclusion {
-        name: "branch-moves-the-work-of-another",
-        invariant: Invariant::Contained,
-        what: "open branch",
-        fits: |run| {
-            run.options().has("base") && run.shown().iter().any(|it| it.action.contains("moved"))
-        },
     },
     Exclusion {
         name: "target-gives-one-block-two-providers",
