@@ -92,7 +92,14 @@ impl Branch {
                 author @ Author::Commit(_) => format!("if the work of {author} is not to stay"),
                 Author::Unknown => "if the change that the state has is not to stay".to_owned(),
             };
-            let command = self.take_back(author, &items);
+            let mut command = self.take_back(author, &items);
+            let needs_undo = |node: &Address| {
+                let mut steps = self.undo_steps.iter();
+                steps.any(|(moved, undo)| undo.nodes(moved).any(|it| it == node))
+            };
+            if author.branch().is_some() && !items.iter().filter_map(Item::node).any(needs_undo) {
+                command += &format!(", or only this part with {}", self.take_back_only(&items));
+            }
             error.add_help(format!("{condition}, take it back{place} with {command}"));
         }
         job_order_error(error, codes::NEEDS_REBASE)
@@ -165,14 +172,15 @@ impl Branch {
 
     /// Returns the command that gives the work of an author the configuration of the main branch.
     pub(super) fn take_back(&self, author: &Author, items: &[Item]) -> String {
-        let hints = &self.spelling.command_hints;
-        if let Some(branch) = author.branch() {
-            return hints.quote(&format!(
-                "apply -skip-unmerged {}",
-                closed_flag(&branch.name)
-            ));
-        }
+        let Some(branch) = author.branch() else {
+            return self.take_back_only(items);
+        };
+        let command = format!("apply -skip-unmerged {}", closed_flag(&branch.name));
+        self.spelling.command_hints.quote(&command)
+    }
 
+    fn take_back_only(&self, items: &[Item]) -> String {
+        let hints = &self.spelling.command_hints;
         let flag = self.spelling.syntax.selecting_flag();
         let targets = BTreeSet::from_iter(items.iter().map(|it| self.spell(it)));
         let flags = targets.iter().take(MAX_TARGETS);

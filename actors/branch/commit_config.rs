@@ -220,6 +220,17 @@ impl CommitConfig {
             .is_some_and(|it| it.undecided.keeps(record))
     }
 
+    /// Returns true if it neither declares a protected record, nor says what is to become of it.
+    pub(super) fn refuses_to_remove(&self, record: &Record) -> bool {
+        let of_block = self
+            .graph
+            .as_ref()
+            .and_then(|it| it.lifecycle_of_block(record));
+        of_block.map_or(record.prevent_destroy, |it| it.prevent_destroy)
+            && !self.nodes.contains_key(&record.addr)
+            && !self.would_take(&record.addr, &record.origin.type_name)
+    }
+
     /// Returns these addresses, and those of all nodes that depend on them.
     pub(super) fn with_dependents(&self, addresses: Vec<&Address>) -> BTreeSet<Address> {
         let mut all = BTreeSet::from_iter(addresses.into_iter().cloned());

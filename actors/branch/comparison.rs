@@ -76,7 +76,7 @@ impl Comparison {
         comparison.add_outputs(texts, recorded.outputs)?;
         comparison.add_policies(texts, recorded.policies);
 
-        comparison.ask_log(texts, recorded).await?;
+        comparison.ask_log(texts, recorded, history).await?;
         comparison.find_writers(texts, history);
         comparison.follow_unmerged_edits(texts.base);
         comparison.follow_moves(texts.own);
@@ -111,6 +111,16 @@ impl Comparison {
             let type_name = records.get(node).map_or("", |it| &it.origin.type_name);
             let is_declared = own.nodes.contains_key(node);
             let is_moved_on = own.would_take(node, type_name);
+
+            // It was imported before it was moved, so the checkout has no address to go back to.
+            let is_imported = records.get(node).is_some_and(|it| it.extras.is_imported);
+            let undo = match undo {
+                Undo::MoveTo(from) if is_imported && !own.would_take(from, type_name) => {
+                    &Undo::Forget
+                }
+                undo => undo,
+            };
+
             let is_due = match undo {
                 // The branch itself may go on to another address.
                 Undo::MoveTo(_) if is_declared || is_moved_on && case.owner() == Owner::Branch => {
@@ -302,7 +312,12 @@ impl Comparison {
 
     /// Looks up the last write of each item that has no record to name it, if it matches neither
     /// text.
-    async fn ask_log(&mut self, texts: Texts<'_>, recorded: Recorded<'_>) -> Result<(), RunError> {
+    async fn ask_log(
+        &mut self,
+        texts: Texts<'_>,
+        recorded: Recorded<'_>,
+        history: &History,
+    ) -> Result<(), RunError> {
         let is_wanted = |case: &Case| {
             let Evidence { base, own, .. } = case.evidence;
             case.write.is_none() && base == ConfigMatch::Differs && own != ConfigMatch::Same
@@ -312,7 +327,7 @@ impl Comparison {
         let wanted = wanted.map(|(item, case)| (item.clone(), digest(case)));
 
         let settled = recorded.newest.settled.clone().unwrap_or_default();
-        let search = LogSearch::new(texts.base, &settled, wanted);
+        let search = LogSearch::new(texts.base, history, &settled, wanted);
         let is_main = texts.position == Position::Main;
         let mut logged = search.run(recorded.state, is_main).await?;
         for (item, case) in self.cases.iter_mut().filter(|(_, case)| is_wanted(case)) {
@@ -354,7 +369,7 @@ impl Comparison {
 
     /// A branch may edit both a resource and one that reads it. The base is evaluated with the new
     /// record of the first, so the second has a configuration that its note can't know. It is as
-    /// unmerged as the first.
+    /// unmerged as the first. If the branch has not edited the second, the base must have.
     fn follow_unmerged_edits(&mut self, base: &CommitConfig) {
         let has_status = |case: &Case, status| case.evidence.writer == Writer::Named(status);
         let unclear = self
@@ -373,7 +388,12 @@ impl Comparison {
                 base.with_dependents(unmerged.filter_map(|(item, _)| item.node()).collect());
 
             for (item, case) in &mut self.cases {
-                if is_of_author(case, MergeStatus::Unclear) && base.is_among(item, &below) {
+                let note = case.write.as_ref().and_then(|it| it.branch.as_ref());
+                let is_edited_by_author = note.is_some_and(|it| !it.only_follows);
+                if is_edited_by_author
+                    && is_of_author(case, MergeStatus::Unclear)
+                    && base.is_among(item, &below)
+                {
                     case.evidence.writer = Writer::Named(MergeStatus::Unmerged);
                 }
             }

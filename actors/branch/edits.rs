@@ -61,6 +61,10 @@ pub(crate) struct EditScope {
     pub(super) proven: BTreeSet<Address>,
     /// The policies that it was the last to write, or whose changes its base has left undone.
     own_policies: BTreeSet<Address>,
+    /// The nodes whose records are of another version of their provider, if it edits the lock file.
+    upgraded: BTreeSet<Address>,
+    /// For each record that it has moved already, the address that the base has.
+    moved_from: BTreeMap<Address, Address>,
     /// The parts of outputs that it edits, takes back or finishes for its base.
     pub(super) own_outputs: BTreeMap<Item, ()>,
     /// The items that an outside value of the branch may add or remove, each with its recorded
@@ -216,12 +220,15 @@ impl BranchComparison {
             origin.files.outdated.is_empty() && has_all_writes(&history, recorded.records, &users)
         });
         let unread = unread.into_iter().cloned().collect();
+
         // The plan of an upgrade shows what the new version changes, but owns nothing by that.
-        let upgraded = own.nodes.iter().filter(|(_, it)| it.has_other_version);
-        let upgraded = upgraded
-            .map(|(it, _)| it)
-            .filter(|_| origin.files.has_edited_lock());
-        let mut reached = own.with_dependents(edited.iter().chain(read).chain(upgraded).collect());
+        let has_edited_lock = origin.files.has_edited_lock();
+        let upgraded = own
+            .nodes
+            .iter()
+            .filter(|(_, it)| has_edited_lock && it.has_other_version);
+        let upgraded = BTreeSet::from_iter(upgraded.map(|(it, _)| it.clone()));
+        let mut reached = own.with_dependents(edited.iter().chain(read).chain(&upgraded).collect());
 
         // The branch finishes the work of its base. If that borders on the work of others, it is
         // left to main unless it is in the way.
@@ -251,30 +258,19 @@ impl BranchComparison {
         let (foreign, foreign_values) =
             foreign::split(left.map(|(item, case)| (item.clone(), case.foreign())));
 
-        let (mut outputs, mut own_outputs) = (BTreeSet::new(), BTreeMap::new());
-        let (mut own_policies, mut by_value) = (BTreeSet::new(), BTreeMap::new());
-        for (item, case) in &comparison.cases {
-            let (owner, evidence) = (case.owner(), case.evidence);
-            match item {
-                Item::Output(part) if !matches!(owner, Owner::Nobody | Owner::Others) => {
-                    outputs.insert(part.name.clone());
-                    own_outputs.insert(item.clone(), ());
-                }
-                Item::Policy(address)
-                    if evidence.base != ConfigMatch::Same && owner == Owner::Branch =>
-                {
-                    own_policies.insert(address.clone());
-                }
-                _ => {}
-            }
-            if evidence.may_exist_by_value && evidence.writer == Writer::Base && !evidence.is_edited
-            {
-                let recorded = case.recorded.as_ref().and_then(|it| it.arguments.clone());
-                by_value.insert(item.clone(), recorded);
-            }
-        }
+        let values = OwnValues::of(&comparison);
+        let own_records = recorded
+            .records
+            .values()
+            .filter(|it| origin.has_written(it));
+        let moved = own_records
+            .filter_map(|it| Some((it.addr.clone(), it.branch_note()?.moved_from.clone()?)));
+
+        let parts = values.outputs.keys().filter_map(Item::output);
+        let outputs = parts.map(|it| it.name.clone()).collect();
 
         let scope = EditScope {
+            moved_from: moved.collect(),
             reference: origin.reference,
             is_current: origin.is_current,
             name: origin.name,
@@ -282,11 +278,12 @@ impl BranchComparison {
             proven: proven(&base, &own, &comparison, &history),
             base,
             edited: edited.clone(),
+            upgraded,
             reached,
             unread,
-            own_policies,
-            own_outputs,
-            by_value,
+            own_policies: values.policies,
+            own_outputs: values.outputs,
+            by_value: items_by_value(&comparison),
         };
         let branch = Branch {
             scope: Scope::Edits(scope),
@@ -436,9 +433,52 @@ impl Branch {
             base,
             arguments: is.map(|it| it.next_arguments.clone()),
             has_unknowns: is.is_some_and(|it| it.has_unknowns),
-            moved_from: change.moved_from().cloned(),
+            is_unedited: !scope.edited.contains(&change.address),
+            is_upgrade: scope.upgraded.contains(&change.address),
+            moved_from: change
+                .moved_from()
+                .map(|it| scope.moved_from.get(it).unwrap_or(it).clone()),
         }
     }
+}
+
+/// The parts of outputs and the policies that a branch plans.
+#[derive(Default)]
+struct OwnValues {
+    outputs: BTreeMap<Item, ()>,
+    policies: BTreeSet<Address>,
+}
+
+impl OwnValues {
+    fn of(comparison: &Comparison) -> Self {
+        let mut own = Self::default();
+        for (item, case) in &comparison.cases {
+            match (item, case.owner()) {
+                (_, Owner::Nobody | Owner::Others) => {}
+                (Item::Output(_), _) => own.outputs.extend([(item.clone(), ())]),
+                (Item::Policy(address), Owner::Branch)
+                    if case.evidence.base != ConfigMatch::Same =>
+                {
+                    own.policies.insert(address.clone());
+                }
+                _ => {}
+            }
+        }
+        own
+    }
+}
+
+/// Returns the items that only an outside value of the branch sets apart, with their recorded
+/// digests.
+fn items_by_value(comparison: &Comparison) -> BTreeMap<Item, Option<String>> {
+    let cases = comparison.cases.iter().filter(|(_, case)| {
+        let evidence = case.evidence;
+        evidence.may_exist_by_value && evidence.writer == Writer::Base && !evidence.is_edited
+    });
+    let recorded = |case: &Case| case.recorded.as_ref()?.arguments.clone();
+    cases
+        .map(|(item, case)| (item.clone(), recorded(case)))
+        .collect()
 }
 
 /// Returns the nodes and records whose changes may reach the work of `others`, or need one of the

@@ -47,6 +47,8 @@ pub(crate) enum Cause {
     Unclear,
     /// A closed branch has forgotten its object, which only an import brings back.
     Forgotten,
+    /// A closed branch has created it with `prevent_destroy`.
+    Protected,
     /// The base of a branch has yet to change it, and that would reach the work of others.
     OfBase,
     /// It has a change that would reach the work of others.
@@ -139,7 +141,10 @@ impl Foreign {
 
     /// Returns true if the checkout may have work to do on the item.
     pub(crate) fn may_be_work(&self) -> bool {
-        matches!(self.cause, Cause::Unclear | Cause::Forgotten | Cause::Waits)
+        matches!(
+            self.cause,
+            Cause::Unclear | Cause::Forgotten | Cause::Protected | Cause::Waits
+        )
     }
 
     pub(crate) fn is_unclear(&self) -> bool {
@@ -150,7 +155,7 @@ impl Foreign {
     pub(crate) fn is_written(&self) -> bool {
         matches!(
             self.cause,
-            Cause::Written | Cause::Unclear | Cause::Forgotten
+            Cause::Written | Cause::Unclear | Cause::Forgotten | Cause::Protected
         )
     }
 }

@@ -4,7 +4,8 @@
 //! The log is read backwards. Of the transactions that main has settled, only those with the notes
 //! of open branches count, and the mark of the newest job lists them.
 
-use super::writers::LastWrite;
+use super::owner::Writer;
+use super::writers::{History, LastWrite};
 use super::{CommitConfig, Item};
 use crate::run::RunError;
 use pravo_model::branch::SettledLog;
@@ -24,6 +25,7 @@ const FIRST_READ: usize = 8;
 /// A search for the last writes of some items.
 pub(super) struct LogSearch<'a> {
     base: &'a CommitConfig,
+    history: &'a History,
     settled: &'a SettledLog,
     /// The items that are still missing, by ID. Each has the digest of what the state has for it.
     wanted: BTreeMap<String, (Item, Option<String>)>,
@@ -44,11 +46,13 @@ impl<'a> LogSearch<'a> {
     /// Prepares a search. Each wanted item comes with the digest of what the state has for it.
     pub(super) fn new(
         base: &'a CommitConfig,
+        history: &'a History,
         settled: &'a SettledLog,
         wanted: impl Iterator<Item = (Item, Option<String>)>,
     ) -> Self {
         Self {
             base,
+            history,
             settled,
             wanted: wanted.map(|it| (it.0.id(), it)).collect(),
             found: BTreeMap::new(),
@@ -109,9 +113,7 @@ impl<'a> LogSearch<'a> {
                 if is_after_gap && !is_open {
                     continue;
                 }
-                let Some((item, recorded)) = self.wanted.remove(&id) else {
-                    continue;
-                };
+                let (item, recorded) = self.wanted[&id].clone();
 
                 let write = if is_open || transaction.branch.is_none() {
                     let in_base = in_base.map(|it| self.digest_for(&item, &written, it));
@@ -121,7 +123,17 @@ impl<'a> LogSearch<'a> {
                 } else {
                     LastWrite::of_commit(self.settled.commit.as_deref())
                 };
-                self.found.insert(item, write);
+
+                // To have written one key gives a checkout no right to the others.
+                let is_one_key = written.len() > id.len();
+                let is_ours = || {
+                    let writer = self.history.writer(&write, None, None);
+                    matches!(writer, Writer::Own | Writer::Base | Writer::Closed)
+                };
+                if !(is_one_key && is_ours()) {
+                    self.wanted.remove(&id);
+                    self.found.insert(item, write);
+                }
             }
         }
     }

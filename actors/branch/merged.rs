@@ -104,7 +104,14 @@ impl Branch {
 
         let undo_steps = comparison.undo_steps(&own, recorded.records);
         let (of_closed, undo_by_hand) = split_undo_steps(&comparison, undo_steps.clone());
-        let left = left_items(&comparison, &undo_by_hand).filter(|(item, _)| !is_target(item));
+        let is_protected = |node: &Address| {
+            recorded
+                .records
+                .get(node)
+                .is_some_and(|it| own.refuses_to_remove(it))
+        };
+        let left = left_items(&comparison, &undo_steps, is_protected);
+        let left = left.filter(|(item, _)| !is_target(item));
         let (mut foreign, foreign_values) = foreign::split(left);
         add_related_nodes(&mut foreign, &own, recorded.records, &history, is_target);
 
@@ -271,19 +278,25 @@ fn split_undo_steps(
     (taken_back, steps)
 }
 
-/// Returns the items that others have written, and those that a closed branch has forgotten.
+/// Returns the items that others have written, and those of closed branches that only a person can
+/// take back.
 fn left_items(
     comparison: &Comparison,
-    undo_by_hand: &BTreeMap<Address, Undo>,
+    undo_steps: &BTreeMap<Address, Undo>,
+    is_protected: impl Fn(&Address) -> bool,
 ) -> impl Iterator<Item = (Item, Foreign)> {
-    comparison.cases.iter().filter_map(|(item, case)| {
-        let is_stuck = item.node().is_some_and(|it| undo_by_hand.contains_key(it));
-        let foreign = match case.owner() {
-            Owner::Others | Owner::Unclear => case.foreign(),
-            _ if case.is_closed() && is_stuck => case.foreign().with_cause(Cause::Forgotten),
+    comparison.cases.iter().filter_map(move |(item, case)| {
+        if matches!(case.owner(), Owner::Others | Owner::Unclear) {
+            return Some((item.clone(), case.foreign()));
+        }
+
+        let node = item.node().filter(|_| case.is_closed())?;
+        let cause = match undo_steps.get(node) {
+            Some(Undo::Import) => Cause::Forgotten,
+            None if is_protected(node) => Cause::Protected,
             _ => return None,
         };
-        Some((item.clone(), foreign))
+        Some((item.clone(), case.foreign().with_cause(cause)))
     })
 }
 

@@ -102,7 +102,7 @@ impl LeftToOthers<'_> {
             let branch = foreign
                 .author
                 .branch()
-                .filter(|_| foreign.cause != Cause::Forgotten);
+                .filter(|_| !matches!(foreign.cause, Cause::Forgotten | Cause::Protected));
             names.extend(branch.map(|it| it.name.clone()));
         }
         awaited
@@ -174,6 +174,10 @@ impl LeftToOthers<'_> {
                     import.unwrap_or_default()
                 )
             }
+            (Cause::Protected, _) => format!(
+                "not destroyed, because {author} has set prevent_destroy: {names}; declare them \
+                 on main to keep them, or to lift the protection"
+            ),
             (Cause::OfBase, _) => format!(
                 "left to main, which has yet to apply them, because they may reach the work of \
                  other branches: {names}"
@@ -184,7 +188,7 @@ impl LeftToOthers<'_> {
             ),
             (Cause::Waits, _) => format!(
                 "left to main, because others have changed the same value, which has no keys to \
-                 share: {names}; main writes it after the merge"
+                 share: {names}; main writes it once both changes are merged or closed"
             ),
             (Cause::Follows, _) => {
                 format!("not checked, because they belong with the work of others: {names}")

@@ -36,6 +36,9 @@ pub struct BranchNote {
     /// The address that the base has for the resource, if the branch has moved it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved_from: Option<Address>,
+    /// True if the branch has not edited the resource, but only another one that it reads.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_follows: bool,
 }
 
 /// The changes of a plan with `-base`, each with the configuration that the base has for it.
@@ -75,6 +78,10 @@ pub struct PlannedEdit {
     pub arguments: Option<String>,
     /// True if those arguments had unknown parts.
     pub has_unknowns: bool,
+    /// True if the branch does not edit it, but only affects it.
+    pub is_unedited: bool,
+    /// True if the branch has chosen another version of its provider than the record has.
+    pub is_upgrade: bool,
     /// The address that the plan moves it from.
     pub moved_from: Option<Address>,
 }
@@ -131,9 +138,10 @@ impl WriteOrigin<'_> {
 
         let planned = self.edits.and_then(|it| it.resources.get(&record.addr));
 
-        // A provider's version is nobody's edit, unless it changes the object or its schema.
-        let counts_version =
-            changes_object || old.is_some_and(|it| it.schema_version != record.schema_version);
+        // A provider's version is nobody's edit, unless older checkouts would undo what it has done
+        // or could not read the record.
+        let counts_version = changes_object && planned.is_some_and(|it| it.is_upgrade)
+            || old.is_some_and(|it| it.schema_version < record.schema_version);
         let is_kept = |old: &&Record| {
             let (was, is) = (ConfigDigests::of(old), ConfigDigests::of(record));
             let is_edited = was.arguments != is.arguments
@@ -177,6 +185,7 @@ impl WriteOrigin<'_> {
             commit: commit.clone(),
             base: edits.base.clone(),
             edit,
+            only_follows: planned.is_unedited,
             moved_from: moved_earlier.or_else(|| planned.moved_from.clone()),
         }));
     }

@@ -68,23 +68,22 @@ impl ApplyRun<'_> {
         let mut overtaken = BTreeSet::new();
         for (name, new) in new {
             let mut value = new.clone();
-            if let Some(parts) = self.plan.outputs.parts.get(name) {
+            let planned = &self.plan.outputs;
+            if let Some((parts, change)) = planned.parts.get(name).zip(planned.changed.get(name)) {
                 let current = outputs
                     .0
                     .get(name)
                     .map(|it| recorded_output(name, it))
                     .transpose()?;
-                let expected = self
-                    .plan
-                    .outputs
-                    .changed
-                    .get(name)
-                    .and_then(|it| it.before.as_ref());
+                let is_hidden = |output: &OutputValue| output.sensitive;
+                let is_hidden_since = current.as_ref().is_some_and(is_hidden) && !change.sensitive;
 
                 let is_free = |part: &&WrittenPart| {
                     let at = |value| parts::value_at(value, &part.keys);
                     let found = at(current.as_ref().map(|it| &it.value));
-                    found == at(expected) || found == at(new.as_ref().map(|it| &it.value))
+                    let is_expected = found == at(change.before.as_ref())
+                        || found == at(new.as_ref().map(|it| &it.value));
+                    is_expected && !(is_hidden_since && part.keys.is_empty())
                 };
                 let (free, taken): (Vec<_>, Vec<_>) = parts.iter().partition(is_free);
                 overtaken.extend(taken.iter().map(|it| OutputPart::new(name, &it.keys)));

@@ -89,7 +89,8 @@ pub(super) async fn refuse_old_push<'a>(
 
         if let Some(address) = objects.find(|it| applied_before.contains(it)) {
             return Err(older_commit(format!(
-                "this commit has been applied before, and {} has been changed since",
+                "this commit has been applied before, and {} has been changed since; to apply \
+                 the branch again, push a new commit",
                 context.graph.spell(address)
             )));
         }

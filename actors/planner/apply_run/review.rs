@@ -229,7 +229,10 @@ impl ApplyRun<'_> {
         let graph = &self.context.graph;
         let mut recorded = recorded_outputs(Some(&applied.outputs))?;
         let mut outputs = Vec::new();
-        if self.unfinished().next().is_some() {
+
+        // Beside other branches, an output may have parts that this text does not give it.
+        let is_shared = !self.plan.seen.is_whole && !self.plan.seen.is_selected;
+        if is_shared || self.unfinished().next().is_some() {
             return Ok(outputs);
         }
         let held = BTreeSet::from_iter(&self.plan.postponed.held);

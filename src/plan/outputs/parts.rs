@@ -108,6 +108,7 @@ pub fn merged<'a>(
         match (&mut result, new) {
             _ if keys.is_empty() => return new.cloned(),
             (Some(result), Some(new)) => {
+                result.sensitive |= new.sensitive;
                 copy_value(&mut result.value, &new.value, keys);
                 if let Some((kind, new)) = result.kind.as_mut().zip(new.kind.as_ref()) {
                     copy_type(kind, new, keys);

@@ -79,7 +79,7 @@ impl Week {
         for _ in 0..events {
             let (event, at) = (self.dice.below(21), self.dice.index(self.open.len()));
             match event {
-                0 => self.run_main(),
+                _ if event == 0 => self.run_main(),
                 20 => self.upgrade(),
                 _ if event == 1 && self.has_opentofu => self.turn_of_opentofu(),
                 _ if self.open.is_empty() || event < 5 && self.open.len() < 4 => self.open(),
