@@ -35,6 +35,7 @@ pub mod plugin;
 mod progress;
 mod provider;
 mod record_index;
+mod recorded_outputs;
 pub mod recovery;
 mod replay;
 mod run;

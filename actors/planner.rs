@@ -21,7 +21,6 @@ mod results;
 mod ties;
 
 pub use apply_run::PreviewedTurn;
-pub(crate) use gather::recorded_outputs;
 
 pub use gather::commands::refuse_commands;
 

@@ -171,13 +171,6 @@ impl CommitConfig {
         spelling.unwrap_or_default()
     }
 
-    /// Returns true if a loop or a condition may decide that a resource exists. In CUE the address
-    /// does not show that.
-    pub(super) fn may_be_instance(&self, address: &Address) -> bool {
-        let spelling = self.spelling();
-        !spelling.syntax.has_blocks() || spelling.of(address).contains('[')
-    }
-
     /// Returns the configuration that it has for an item, if it declares that.
     pub(super) fn digests_of(&self, item: &Item) -> Option<ConfigDigests> {
         let digest = match item {

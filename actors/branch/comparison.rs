@@ -7,7 +7,7 @@ use super::owner::{Evidence, Owner, Position, Writer, owner};
 use super::writers::{History, LastWrite};
 use super::{ChangedFiles, CommitConfig, Item};
 use crate::evaluator::state::ConfigMatch;
-use crate::planner::recorded_outputs;
+use crate::recorded_outputs::recorded_outputs;
 use crate::run::RunError;
 use pravo_model::branch::{ConfigDigests, MergeStatus};
 use pravo_model::policy::Policies;
@@ -220,7 +220,7 @@ impl Comparison {
             let mut evidence = evidence_of_node(texts, was, is, record);
             evidence.may_exist_by_value = texts.base.outside_values.is_some()
                 && was.is_some() != record.is_some()
-                && texts.base.may_be_instance(address);
+                && texts.base.spelling().may_be_instance(address);
 
             // The branch means to move a record that is no longer there.
             let is_moved = |it: &NodeSummary| texts.own.would_take(address, &it.type_name);

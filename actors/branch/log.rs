@@ -11,7 +11,7 @@ use crate::run::RunError;
 use pravo_model::branch::SettledLog;
 use pravo_model::{Action, Status, Transaction};
 use pravo_store::State;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of transactions in which a plan with `-base` looks for a write that no record names.
 pub(crate) const LOG_LIMIT_OF_BRANCH: usize = 200;
@@ -108,8 +108,7 @@ impl<'a> LogSearch<'a> {
         let txn = transaction.id.as_str();
         for (written, in_base) in writes_of(transaction) {
             for id in self.overlapping(&written) {
-                let mut open = self.settled.open.get(txn).into_iter().flatten();
-                let is_open = txn > self.settled.before.as_str() || open.any(|it| overlap(it, &id));
+                let is_open = self.is_open(txn, &id);
                 if is_after_gap && !is_open {
                     continue;
                 }
@@ -138,11 +137,20 @@ impl<'a> LogSearch<'a> {
         }
     }
 
+    /// Returns true unless main has settled the write of an item in a transaction.
+    fn is_open(&self, txn: &str, id: &str) -> bool {
+        let has_item = |open: &BTreeSet<String>| {
+            let start = format!("{id}/");
+            let first_inside = open.range(start.clone()..).next();
+            ids_around(id).any(|it| open.contains(it))
+                || first_inside.is_some_and(|it| it.starts_with(&start))
+        };
+        txn > self.settled.before.as_str() || self.settled.open.get(txn).is_some_and(has_item)
+    }
+
     /// Returns the IDs of the wanted items that are the one with an ID, lie in it, or around it.
     fn overlapping(&self, id: &str) -> Vec<String> {
-        let ends = id.match_indices('/').map(|(at, _)| at).chain([id.len()]);
-        let around = ends.map(|end| &id[..end]);
-        let around = around.filter(|it| self.wanted.contains_key(*it));
+        let around = ids_around(id).filter(|it| self.wanted.contains_key(*it));
 
         let start = format!("{id}/");
         let later = self
@@ -171,13 +179,10 @@ impl<'a> LogSearch<'a> {
     }
 }
 
-/// Returns true if two IDs are the same, or one is that of a part in the other.
-fn overlap(one: &str, other: &str) -> bool {
-    let is_in = |inner: &str, outer: &str| {
-        let rest = inner.strip_prefix(outer);
-        rest.is_some_and(|it| it.is_empty() || it.starts_with('/'))
-    };
-    is_in(one, other) || is_in(other, one)
+/// Returns an ID, and those of the parts around it.
+fn ids_around(id: &str) -> impl Iterator<Item = &str> {
+    let ends = id.match_indices('/').map(|(at, _)| at).chain([id.len()]);
+    ends.map(|end| &id[..end])
 }
 
 /// Returns the IDs of the records that a transaction has removed, and of the outputs and policies

@@ -41,7 +41,6 @@ pub struct MainCheckout {
 pub(crate) struct MergedScope {
     history: History,
     pub(super) is_shallow: bool,
-    pub(super) is_dirty: bool,
     /// The addresses of `-target`, whose resources are taken back from any branch.
     pub(super) targets: Vec<Address>,
     /// Those of them that name an output or a policy.
@@ -136,12 +135,16 @@ impl Branch {
             own: &own,
             history: &history,
             is_dirty,
+            is_newest: recorded
+                .newest
+                .commit
+                .as_deref()
+                .is_none_or(|it| history.contains(it)),
             undo_steps: &undo_steps,
         };
+        let moving_back = BTreeSet::from_iter(of_closed.moves.values());
         let is_left = |item: &Item| match item.node() {
-            Some(node) => {
-                foreign.contains_key(node) || of_closed.moves.values().any(|it| it == node)
-            }
+            Some(node) => foreign.contains_key(node) || moving_back.contains(node),
             None => foreign_values.contains_key(item),
         };
         let records = after_moves(recorded.records, &own.moves);
@@ -150,7 +153,6 @@ impl Branch {
         let scope = MergedScope {
             history,
             is_shallow: checkout.is_shallow,
-            is_dirty,
             taken_back: Arc::new(of_closed),
             ended_notes,
             value_targets: targets.iter().filter(names_value).cloned().collect(),
@@ -258,7 +260,8 @@ fn refuse_older_checkout(
     Err(job_order_error(error, codes::OLDER_COMMIT))
 }
 
-/// Returns the moves and imports of closed branches, which the plan takes back, and all other steps.
+/// Returns the moves and imports of closed branches, which the plan takes back, and the other
+/// steps.
 fn split_undo_steps(
     comparison: &Comparison,
     mut steps: BTreeMap<Address, Undo>,

@@ -16,8 +16,8 @@ use std::collections::BTreeMap;
 /// The notes that can end, as far as the comparison before the plan shows.
 pub(super) struct EndedNotes {
     records: BTreeMap<Address, SettledNote>,
-    /// The log, without the point up to which it is settled.
-    log: SettledLog,
+    /// The log, without the point up to which it is settled. It is `None` if that stays.
+    log: Option<SettledLog>,
 }
 
 /// All that decides which notes have ended.
@@ -26,6 +26,8 @@ pub(super) struct NoteReader<'a> {
     pub(super) history: &'a History,
     /// True if the checkout has files that its commit lacks, so that they prove no merge.
     pub(super) is_dirty: bool,
+    /// True if the checkout has the last commit that was applied to the whole root.
+    pub(super) is_newest: bool,
     pub(super) undo_steps: &'a BTreeMap<Address, Undo>,
 }
 
@@ -88,9 +90,12 @@ impl NoteReader<'_> {
                     .insert(item.id());
             }
         }
+
+        // A write in the log that makes no difference to this checkout ends too. An older or an
+        // edited checkout may agree with a branch that main lacks.
         Some(EndedNotes {
             records: ended,
-            log,
+            log: (self.is_newest && !self.is_dirty).then_some(log),
         })
     }
 }
@@ -113,12 +118,13 @@ impl Branch {
         let mut records = records.clone();
         records.retain(|address, _| !is_of_others(address));
 
-        // Uncommitted files may agree with a branch that main lacks, so the log stays as it is.
-        let before = if scope.is_dirty { "" } else { log_start };
-        let log = SettledLog {
-            before: before.to_owned(),
-            ..log.clone()
-        };
-        Some(Settlement { records, log })
+        let log = log.clone().map(|log| SettledLog {
+            before: log_start.to_owned(),
+            ..log
+        });
+        Some(Settlement {
+            records,
+            log: log.unwrap_or_default(),
+        })
     }
 }

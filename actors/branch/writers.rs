@@ -187,7 +187,7 @@ impl History {
 
     /// Returns true if the base has a commit. One that the clone lacks counts like one of another
     /// branch, so the answer does not depend on which branches were fetched.
-    fn contains(&self, commit: &str) -> bool {
+    pub(super) fn contains(&self, commit: &str) -> bool {
         commit == self.base
             || !self.base.is_empty()
                 && self.ancestry.relations(&self.base, &[commit]) == [CommitRelation::Older]

@@ -25,7 +25,6 @@ mod summary;
 
 pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use change::declared_change;
-pub(crate) use outputs::recorded_outputs;
 pub(super) use postponed::open_containers;
 pub(super) use sensitive::mark;
 

@@ -24,6 +24,12 @@ pub struct Spelling {
 }
 
 impl Spelling {
+    /// Returns true if a loop or a condition may decide that a resource exists. An address in CUE
+    /// does not show that.
+    pub fn may_be_instance(&self, address: &Address) -> bool {
+        !self.syntax.has_blocks() || self.of(address).contains('[')
+    }
+
     /// Returns the spelling of a Terraform folder that uses these types.
     pub fn of_folder(types: BTreeSet<String>) -> Self {
         Self {

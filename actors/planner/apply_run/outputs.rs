@@ -5,9 +5,9 @@ use super::ApplyRun;
 use super::updates::has_other_apply;
 use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
-use crate::planner::gather::outputs::{recorded_output, recorded_outputs};
+use crate::recorded_outputs::{recorded_output, recorded_outputs};
 use crate::run::RunError;
-use pravo_model::{Address, Data, Diagnostic, Event, Mode, Output, Outputs, json};
+use pravo_model::{Address, Diagnostic, Event, Mode, Output, Outputs, json};
 use pravo_plan::OutputValue;
 use pravo_plan::outputs::parts::{self, OutputPart, WrittenPart};
 use pravo_spec::OutputDecl;
@@ -100,12 +100,10 @@ impl ApplyRun<'_> {
 
     /// Returns true if all is known that the plan writes of an output.
     fn is_known(&self, name: &str, output: &OutputValue) -> bool {
-        let is_known =
-            |keys| parts::value_at(Some(&output.value), keys).is_none_or(Data::is_wholly_known);
         match self.plan.outputs.parts.get(name) {
-            Some(parts) => {
-                output.value != Data::Unknown && parts.iter().all(|it| is_known(&it.keys))
-            }
+            Some(parts) => parts
+                .iter()
+                .all(|it| parts::is_known_at(&output.value, &it.keys)),
             None => output.value.is_wholly_known(),
         }
     }

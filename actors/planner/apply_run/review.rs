@@ -6,7 +6,7 @@ use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{PublishedValue, ResultsToVerify, VerifyMismatch};
 use crate::graph::undecided::Deciders;
 use crate::node::recheck::look_up_again;
-use crate::planner::gather::recorded_outputs;
+use crate::recorded_outputs::recorded_outputs;
 use crate::run::{Applied, ErrorKind, RunError};
 use futures_util::{StreamExt, stream};
 use pravo_model::{Address, Data, Diagnostic, Event, Mode, Spelling};

@@ -1,7 +1,7 @@
 //! Ends the notes of merged and closed branches after an apply of main.
 //!
-//! A record keeps its revision, so the plans of colleagues stay valid. One that another job holds or
-//! has written meanwhile keeps its note until the next apply.
+//! A record keeps its revision, so the plans of colleagues stay valid. One that another job holds
+//! or has written meanwhile keeps its note until the next apply.
 
 use super::actor_ended;
 use crate::branch::Item;

@@ -8,8 +8,9 @@ use crate::options::Options;
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
+use crate::recorded_outputs::recorded_outputs;
 use crate::run::RunError;
-use pravo_model::{Address, Data, Output, Outputs, Type, json};
+use pravo_model::{Address, Type};
 use pravo_plan::outputs::output_changes;
 use pravo_plan::outputs::parts::{self, WrittenPart};
 use pravo_plan::saved::Selection;
@@ -215,8 +216,8 @@ async fn compare(
     })
 }
 
-/// Puts the parts that other branches own back into the `wanted` outputs, and also the unknown parts
-/// of each output that no apply of this plan makes known.
+/// Puts the parts that other branches own back into the `wanted` outputs, and also the unknown
+/// parts of each output that no apply of this plan makes known.
 fn keep_work_of_others(
     branch: &Branch,
     recorded: &BTreeMap<String, OutputValue>,
@@ -227,11 +228,10 @@ fn keep_work_of_others(
     for name in output_changes(recorded, wanted).into_keys() {
         let (was, planned) = (recorded.get(&name), wanted.remove(&name));
         let mut share = branch.share_of_output(&name, was, planned.as_ref());
-        if stays_unknown(&name) {
-            let value = planned.as_ref().map(|it| &it.value);
+        if let Some(planned) = planned.as_ref().filter(|_| stays_unknown(&name)) {
             share
                 .parts
-                .retain(|it| parts::value_at(value, &it.keys).is_none_or(Data::is_wholly_known));
+                .retain(|it| parts::is_known_at(&planned.value, &it.keys));
         }
 
         let merged = parts::merged(was, planned.as_ref(), &share.parts);
@@ -381,26 +381,4 @@ fn facts(
         }
     }
     facts
-}
-
-/// Returns the recorded outputs as plain data.
-pub(crate) fn recorded_outputs(
-    outputs: Option<&Outputs>,
-) -> Result<BTreeMap<String, OutputValue>, RunError> {
-    let all = outputs.map(|it| &it.0).into_iter().flatten();
-    all.map(|(name, output)| Ok((name.clone(), recorded_output(name, output)?)))
-        .collect()
-}
-
-pub(in crate::planner) fn recorded_output(
-    name: &str,
-    output: &Output,
-) -> Result<OutputValue, RunError> {
-    let value = json::from_plain(&output.value)
-        .map_err(|problem| RunError::failed(format!("the recorded output {name}: {problem}")))?;
-    Ok(OutputValue {
-        value,
-        sensitive: output.sensitive,
-        kind: output.kind.clone(),
-    })
 }

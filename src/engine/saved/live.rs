@@ -11,8 +11,8 @@ use pravo_plan::{Change, Plan};
 use pravo_store::plans::PlanProgress;
 use pravo_store::{Records, State};
 
-/// Fails if somebody has since changed what the plan of a branch has applied. A later commit of main
-/// takes the place of an earlier one, so any other plan stays applied.
+/// Fails if somebody has since changed what the plan of a branch has applied. A later commit of
+/// main takes the place of an earlier one, so any other plan stays applied.
 pub(super) fn refuse_if_taken_back(
     context: &Context,
     state: &State,

@@ -61,6 +61,16 @@ pub fn value_at<'a>(value: Option<&'a Data>, keys: &[String]) -> Option<&'a Data
     keys.iter().try_fold(value?, |value, key| value.get(key))
 }
 
+/// Returns true if it is known what some keys lead to in a value, or that they lead to nothing.
+pub fn is_known_at(value: &Data, keys: &[String]) -> bool {
+    match keys {
+        [] => value.is_wholly_known(),
+        [key, rest @ ..] => value
+            .get(key)
+            .map_or(*value != Data::Unknown, |it| is_known_at(it, rest)),
+    }
+}
+
 /// Returns the keys of each part in which some versions of an output differ, or may differ.
 pub fn differing(versions: &[Option<&OutputValue>]) -> Vec<Vec<String>> {
     let marks = BTreeSet::from_iter(versions.iter().flatten().map(|it| it.sensitive));

@@ -26,6 +26,7 @@ const EVENTS: usize = 30;
 fn random_weeks_can_be_followed_with_git() {
     for seed in chosen_seeds().unwrap_or(1..=pravo_trials::rounds(1, 3).into()) {
         Week::new(seed, false).play(EVENTS);
+        println!("the week of seed {seed} has passed");
     }
 }
 

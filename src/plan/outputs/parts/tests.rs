@@ -57,3 +57,11 @@ fn an_id_shows_no_key() {
     assert!(!part.id().contains("hunter2"));
     assert!(part.id().starts_with(&format!("{}/", part.around(0).id())));
 }
+
+#[test]
+fn a_key_of_an_unknown_map_is_not_absent() {
+    let value = Data::Map([("sites", Data::Unknown)].into_iter().collect());
+    let keys = |path: &str| Vec::from_iter(path.split('.').map(str::to_owned));
+    assert!(!is_known_at(&value, &keys("sites.shop")));
+    assert!(is_known_at(&value, &keys("zones.shop")));
+}

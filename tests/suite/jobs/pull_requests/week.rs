@@ -371,8 +371,13 @@ impl Week {
     fn run_main(&mut self) {
         // pravo can't tell whose a change is if main has edited it while its branch was open.
         let is_edited_twice = |pull: &PullRequest| {
-            let mut edited = differing(&pull.base, &self.main).into_iter();
-            edited.any(|it| self.owners.get(&it) == Some(&pull.name))
+            let mut edited = differing(&pull.base, &self.main);
+            if edited.contains(&Part::Network) {
+                edited.extend(READERS);
+            }
+            edited
+                .iter()
+                .any(|it| self.owners.get(it) == Some(&pull.name))
         };
         let must_wait = READERS.iter().any(|it| self.owners.contains_key(it))
             && self.pending().contains(&Part::Network);
