@@ -26,10 +26,8 @@ pub struct CommitConfig {
     pub(super) rules: Rules,
     /// The addresses of the records that it has yet to move, by those of their nodes.
     pub(super) moves: BTreeMap<Address, Address>,
-    /// The same for a branch, which is compared with the records where they are.
-    pub(super) moves_of_branch: BTreeMap<Address, Address>,
-    /// Its nodes that have no records, and the former addresses that they name.
-    unrecorded_names: BTreeSet<Address>,
+    /// Its nodes that have no records, by their addresses and by the former ones that they name.
+    unrecorded_names: BTreeMap<Address, Address>,
     graph: Option<Arc<ResourceGraph>>,
 }
 
@@ -115,10 +113,9 @@ impl CommitConfig {
         let graph = Arc::new(graph);
 
         // For `-base`, a move is an edit like any other.
-        let pending = pending_moves(&graph, records);
-        let (moves, moves_of_branch) = match role {
-            ConfigRole::Main => (pending, BTreeMap::new()),
-            _ => (BTreeMap::new(), pending),
+        let moves = match role {
+            ConfigRole::Main => pending_moves(&graph, records),
+            _ => BTreeMap::new(),
         };
         let records = after_moves(records, &moves);
 
@@ -140,8 +137,11 @@ impl CommitConfig {
 
         let declared = graph.nodes.iter().map(|node| &node.decl);
         let new = declared.filter(|it| !records.contains_key(&it.address));
-        let names = new.flat_map(|it| it.extras.from.iter().chain([&it.address]));
-        let unrecorded_names = names.cloned().collect();
+        let names = new.flat_map(|decl| {
+            let names = decl.extras.from.iter().chain([&decl.address]);
+            names.map(|it| (it.clone(), decl.address.clone()))
+        });
+        let unrecorded_names = names.collect();
 
         let unknown = || OutputValue {
             value: Data::Unknown,
@@ -159,7 +159,6 @@ impl CommitConfig {
             },
             rules: graph.rules.clone(),
             moves,
-            moves_of_branch,
             unrecorded_names,
             graph: Some(graph),
         })
@@ -200,10 +199,16 @@ impl CommitConfig {
 
     /// Returns true if a node without a record would get the one at an address, if there were one.
     pub(super) fn would_take(&self, address: &Address, type_name: &str) -> bool {
-        let graph = self.graph.as_ref();
-        let fate = graph.and_then(|it| it.undeclared.fate(address, type_name));
-        self.unrecorded_names.contains(address)
-            || fate.is_some_and(|it| self.unrecorded_names.contains(&it.address))
+        self.taker_of(address, type_name).is_some()
+    }
+
+    /// Returns that node.
+    pub(super) fn taker_of(&self, address: &Address, type_name: &str) -> Option<&Address> {
+        let after_moves = || {
+            let fate = self.graph.as_ref()?.undeclared.fate(address, type_name)?;
+            self.unrecorded_names.get(&fate.address)
+        };
+        self.unrecorded_names.get(address).or_else(after_moves)
     }
 
     /// Returns true if a loop or a condition that the records can't decide may declare a record.

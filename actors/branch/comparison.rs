@@ -79,7 +79,7 @@ impl Comparison {
         comparison.ask_log(texts, recorded, history).await?;
         comparison.find_writers(texts, history);
         comparison.follow_unmerged_edits(texts.base);
-        comparison.follow_moves(texts.own);
+        comparison.follow_moves(texts.own, &records);
 
         // The record of a data source names no commit.
         let uses_value = |_: &Item, case: &Case| case.is_data && case.evidence.uses_outside_value;
@@ -351,16 +351,24 @@ impl Comparison {
         }
     }
 
-    /// A node that would take over a record is the work of others if that record is. Its base may
-    /// have a `moved` block that waits for another branch.
-    fn follow_moves(&mut self, own: &CommitConfig) {
-        for (to, from) in &own.moves_of_branch {
-            let former = self.cases.get(&Item::Node(from.clone()));
-            let former = former.filter(|it| it.owner() == Owner::Others);
-            let former = former.map(|it| (it.evidence.writer, it.author.clone()));
+    /// A node that would take over a record is the work of others if that record is. The base may
+    /// have a `moved` block that waits for another branch, or that the branch has gone on from.
+    fn follow_moves(&mut self, own: &CommitConfig, records: &Records) {
+        let takers = self.owned_by(&[Owner::Others]).filter_map(|(item, case)| {
+            let record = records.get(item.node()?)?;
+            let moved_from = record.branch_note().and_then(|it| it.moved_from.as_ref());
+            let mut addresses = [&record.addr].into_iter().chain(moved_from);
+            let taker = addresses.find_map(|it| own.taker_of(it, &record.origin.type_name))?;
+            Some((
+                Item::Node(taker.clone()),
+                case.evidence.writer,
+                case.author.clone(),
+            ))
+        });
 
-            if let Some((writer, author)) = former
-                && let Some(case) = self.cases.get_mut(&Item::Node(to.clone()))
+        for (taker, writer, author) in Vec::from_iter(takers) {
+            if let Some(case) = self.cases.get_mut(&taker)
+                && case.evidence.writer == Writer::Base
             {
                 (case.evidence.writer, case.author) = (writer, author);
             }
