@@ -65,14 +65,14 @@ async def change(client: Client) -> None:
     assert await approval.wait() == 0
     assert (await call(client, "apply", id=plan["id"], reason="Go"))["applied"] == ["b"]
     newest = (await call(client, "log"))["transactions"][0]
-    assert (newest["author"], newest["reason"], newest["approved_by"]) == ("helper", "Go", ["eve"])
+    assert (newest["author"], newest["reason"], newest["approved_by"]) == ("dan", "Go", ["eve"])
 
 
 async def main() -> None:
     """Runs a session that only reads, then one that may apply."""
     async with connect() as client:
         await read(client)
-    async with connect("-allow-apply", "-actor", "helper") as client:
+    async with connect("-allow-apply", "-actor", "dan") as client:
         await change(client)
 
 
