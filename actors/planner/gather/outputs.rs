@@ -170,10 +170,16 @@ async fn compare(
 
     let mut shares = Shares::default();
     if let Some(branch) = branch {
+        let mut foreign = results.foreign.keys();
+        let lacks_record = foreign.any(|it| results.records.get(it).is_none());
         let stays_unknown = |name: &str| {
             let output = selected.get(name);
             output.is_some_and(|it| {
-                lacks_values(it, context, results) && !reads_planned(it, graph, results)
+                let may_lack_values = match branch.scope {
+                    Scope::Edits(_) => lacks_record && !it.dependencies.is_empty(),
+                    Scope::Merged(_) => lacks_values(it, context, results),
+                };
+                may_lack_values && !reads_planned(it, graph, results)
             })
         };
         shares = keep_work_of_others(branch, &recorded, &mut wanted, stays_unknown);

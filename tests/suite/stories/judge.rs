@@ -359,8 +359,12 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         let was_named = seen.before.outputs.get(&output)?.contains(&object.id);
         let is_named = seen.after.outputs.get(&output)?.contains(&object.id);
 
-        let is_of_branch =
-            seen.history.unmerged.contains(&object.id) && leaves_branches_alone(seen);
+        // Main may remove a block with its output, and only the object then waits for the branch.
+        let is_removed = !seen.root.resources.contains_key(&object.slot().number)
+            && seen.says("is not live in full");
+        let is_of_branch = seen.history.unmerged.contains(&object.id)
+            && leaves_branches_alone(seen)
+            && !is_removed;
         let has_to_stay = declaration_of(seen, object).is_some() || is_of_branch;
         (has_to_stay && was_named && !is_named)
             .then(|| format!("{output} has lost {}", object.name))

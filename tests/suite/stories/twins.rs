@@ -58,6 +58,24 @@ const ALLOWED: &[Allowed] = &[
     ),
 ];
 
+/// The open bugs that only the comparison shows. Like an exclusion of the judge, each has a script
+/// of its name, which fails once the bug is fixed.
+const OPEN_BUGS: &[Allowed] = &[(
+    "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
+    |it| {
+        let branches = it.steps.iter().filter(|it| it.command.is_on_branch());
+        it.command().is_some_and(Command::is_on_branch)
+            && branches.count() > 1
+            && it.has_edge(Via::DataSource)
+            && it.cue.losers.is_subset(&it.folder.losers)
+    },
+)];
+
+/// Returns the names of those bugs.
+pub(super) fn open_bugs() -> impl Iterator<Item = &'static str> {
+    OPEN_BUGS.iter().map(|(name, _)| *name)
+}
+
 impl Difference<'_> {
     fn command(&self) -> Option<Command> {
         self.steps.last().map(|it| it.command)
@@ -130,13 +148,17 @@ pub(super) fn play_both(story: &Story) -> Outcome {
         (&twin, &own)
     };
     let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
-        let allowed = ALLOWED.iter().find(|(_, fits)| fits(&difference));
+        let allowed = ALLOWED
+            .iter()
+            .chain(OPEN_BUGS)
+            .find(|(_, fits)| fits(&difference));
         allowed
             .map(|(demand, _)| *demand)
             .ok_or_else(|| difference.describe())
     });
     match found {
         _ if twin.failure.is_some() => own.failure = twin.failure,
+        Some(Ok(name)) if open_bugs().any(|it| it == name) => own.open_bugs.extend([name]),
         Some(Ok(demand)) => own.allowed_difference = Some(demand),
         Some(Err(what)) => {
             let invariant = Invariant::SameInBoth;
