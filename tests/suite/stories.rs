@@ -152,24 +152,15 @@ fn random_stories_keep_the_invariants() {
 #[ignore = "needs git; .ci/run runs it"]
 fn each_script_passes_or_shows_the_open_bug_of_its_name() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
-    let mut unproven = Vec::from_iter(
-        EXCLUSIONS
-            .iter()
-            .map(|it| it.name)
-            .chain(twins::open_bugs()),
-    );
+    let mut unproven = Vec::from_iter(EXCLUSIONS.iter().map(|it| it.name));
     let mut wrong = Vec::new();
 
     for entry in std::fs::read_dir(scripts).unwrap() {
         let path = entry.unwrap().path();
         let story = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
-        let name = path.file_stem().unwrap().to_str().unwrap();
-        let outcome = if twins::open_bugs().any(|it| it == name) {
-            play_both(&story)
-        } else {
-            play(&story)
-        };
+        let outcome = play(&story);
 
+        let name = path.file_stem().unwrap().to_str().unwrap();
         let expected = unproven.extract_if(.., |it| *it == name).next();
         if outcome.failure.is_some() || outcome.open_bugs != expected.into_iter().collect() {
             println!("{name}\n{}", outcome.transcript);

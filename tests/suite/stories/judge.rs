@@ -353,18 +353,18 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         return None;
     }
 
-    let mut objects = seen.after.records.iter().map(|it| &it.attributes);
-    objects.find_map(|object| {
+    seen.after.records.iter().find_map(|record| {
+        let object = &record.attributes;
         let output = format!("o{}", object.slot().number);
         let was_named = seen.before.outputs.get(&output)?.contains(&object.id);
         let is_named = seen.after.outputs.get(&output)?.contains(&object.id);
 
-        // Main may remove a block with its output, and only the object then waits for the branch.
-        let is_removed = !seen.root.resources.contains_key(&object.slot().number)
-            && seen.says("is not live in full");
+        // The text may have removed its block, and have given the output to a new one.
+        let resource = seen.root.resources.get(&object.slot().number);
+        let is_of_new_block = resource.is_some_and(|it| !record.addr.contains(&it.label));
         let is_of_branch = seen.history.unmerged.contains(&object.id)
             && leaves_branches_alone(seen)
-            && !is_removed;
+            && !is_of_new_block;
         let has_to_stay = declaration_of(seen, object).is_some() || is_of_branch;
         (has_to_stay && was_named && !is_named)
             .then(|| format!("{output} has lost {}", object.name))

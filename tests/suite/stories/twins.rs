@@ -58,8 +58,7 @@ const ALLOWED: &[Allowed] = &[
     ),
 ];
 
-/// The open bugs that only the comparison shows. Like an exclusion of the judge, each has a script
-/// of its name, which fails once the bug is fixed.
+/// The open bugs that only the comparison shows. The story of seed 57 has the first.
 const OPEN_BUGS: &[Allowed] = &[(
     "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
     |it| {
@@ -72,7 +71,7 @@ const OPEN_BUGS: &[Allowed] = &[(
 )];
 
 /// Returns the names of those bugs.
-pub(super) fn open_bugs() -> impl Iterator<Item = &'static str> {
+fn open_bugs() -> impl Iterator<Item = &'static str> {
     OPEN_BUGS.iter().map(|(name, _)| *name)
 }
 
