@@ -7,7 +7,7 @@ use crate::document::commands::{apply_command, only_command};
 use crate::error::Error;
 use crate::platform;
 use crate::stored::{PlanStore, refuse_other_tags, unclaimed};
-use pravo_actors::ApplyOptions;
+use pravo_actors::{ApplyOptions, codes};
 use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
@@ -96,6 +96,8 @@ pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Ap
     }
     match result {
         Ok(part) if claimed.needs_closing => close(context, id, request, part),
+        // Such a plan still fits the state, and its error says what it would undo.
+        Err(error) if error.has_code(codes::OLDER_COMMIT) => Err(error),
         Err(Error::Stale(errors)) => claimed.explain_stale(context, request, errors),
         result => result,
     }
