@@ -5,10 +5,11 @@ use crate::evaluator::state::{ConfigMatch, EvalState, PlanInput, ProviderNow};
 use crate::graph::{GraphNode, PluginInfo, ResourceGraph};
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
-use pravo_model::branch::ConfigDigests;
+use pravo_model::branch::{ConfigDigests, MergeStatus};
 use pravo_model::policy::{Rule, Rules};
 use pravo_model::{Address, Data, Mode, Name, Record, Spelling, Time, json};
 use pravo_plan::OutputValue;
+use pravo_plan::order::Graph;
 use pravo_plan::outputs::parts::{OutputPart, value_at};
 use pravo_spec::Specified;
 use pravo_store::Records;
@@ -180,6 +181,28 @@ impl CommitConfig {
         Some(ConfigDigests::only(digest))
     }
 
+    /// Says if it has the edit that the note of a record describes.
+    pub(super) fn merge_status(&self, record: &Record) -> Option<MergeStatus> {
+        let declared = self.nodes.get(&record.addr).map(|it| &it.digests);
+        Some(
+            record
+                .branch_note()?
+                .edit
+                .status(Some(&ConfigDigests::of(record)), declared),
+        )
+    }
+
+    /// Returns the bases of the branches whose notes can't tell if this configuration has edited a
+    /// resource since. Only the text of such a commit shows that.
+    pub fn bases_in_doubt(&self, records: &Records) -> BTreeSet<String> {
+        let in_doubt = records
+            .values()
+            .filter(|it| self.merge_status(it) == Some(MergeStatus::Unclear));
+        in_doubt
+            .filter_map(|it| Some(it.branch_note()?.base.clone()))
+            .collect()
+    }
+
     /// Returns its value for a part of an output.
     pub(super) fn value_of(&self, part: &OutputPart) -> Option<&Data> {
         value_at(self.outputs.get(&part.name).map(|it| &it.value), &part.keys)
@@ -231,24 +254,26 @@ impl CommitConfig {
 
     /// Returns these addresses, and those of all nodes that depend on them.
     pub(super) fn with_dependents(&self, addresses: Vec<&Address>) -> BTreeSet<Address> {
-        let mut all = BTreeSet::from_iter(addresses.into_iter().cloned());
-        if let Some(resources) = &self.graph {
-            let graph = &resources.graph;
-            let is_below = graph.reachable(all.iter().filter_map(|it| graph.index(it)));
-            let below = (0..is_below.len()).filter(|index| is_below[*index]);
-            all.extend(below.map(|index| graph.address(index).clone()));
-        }
-        all
+        self.with_related(addresses, |graph, nodes| graph.reachable(nodes))
     }
 
     /// Returns these addresses, and those of all nodes that they depend on.
     pub(super) fn with_dependencies(&self, addresses: Vec<&Address>) -> BTreeSet<Address> {
+        self.with_related(addresses, |graph, nodes| graph.needed(nodes))
+    }
+
+    /// Returns these addresses, and those of the nodes that a search from them marks.
+    fn with_related(
+        &self,
+        addresses: Vec<&Address>,
+        search: fn(&Graph, Vec<usize>) -> Vec<bool>,
+    ) -> BTreeSet<Address> {
         let mut all = BTreeSet::from_iter(addresses.into_iter().cloned());
         if let Some(resources) = &self.graph {
             let graph = &resources.graph;
-            let is_above = graph.needed(all.iter().filter_map(|it| graph.index(it)));
-            let above = (0..is_above.len()).filter(|index| is_above[*index]);
-            all.extend(above.map(|index| graph.address(index).clone()));
+            let is_found = search(graph, all.iter().filter_map(|it| graph.index(it)).collect());
+            let found = (0..is_found.len()).filter(|index| is_found[*index]);
+            all.extend(found.map(|index| graph.address(index).clone()));
         }
         all
     }

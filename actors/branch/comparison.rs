@@ -38,6 +38,8 @@ pub(super) struct Texts<'a> {
     pub(super) own: &'a CommitConfig,
     pub(super) files: &'a ChangedFiles,
     pub(super) position: Position,
+    /// For main, the configurations of some commits at which other branches have left it.
+    pub(super) bases_of_others: Option<&'a BTreeMap<String, CommitConfig>>,
 }
 
 /// One item that is edited, or that differs from the state.
@@ -78,7 +80,7 @@ impl Comparison {
 
         comparison.ask_log(texts, recorded, history).await?;
         comparison.find_writers(texts, history);
-        comparison.follow_unmerged_edits(texts.base);
+        comparison.follow_unmerged_edits(texts);
         comparison.follow_moves(texts.own, &records);
 
         // The record of a data source names no commit.
@@ -112,7 +114,7 @@ impl Comparison {
             let is_declared = own.nodes.contains_key(node);
             let is_moved_on = own.would_take(node, type_name);
 
-            // It was imported before it was moved, so the checkout has no address to go back to.
+            // A record that was imported and then moved has no earlier address in this checkout.
             let is_imported = records.get(node).is_some_and(|it| it.extras.is_imported);
             let undo = match undo {
                 Undo::MoveTo(from) if is_imported && !own.would_take(from, type_name) => {
@@ -377,8 +379,9 @@ impl Comparison {
 
     /// A branch may edit both a resource and one that reads it. The base is evaluated with the new
     /// record of the first, so the second has a configuration that its note can't know. It is as
-    /// unmerged as the first. If the branch has not edited the second, the base must have.
-    fn follow_unmerged_edits(&mut self, base: &CommitConfig) {
+    /// unmerged as the first, unless main has edited it too.
+    fn follow_unmerged_edits(&mut self, texts: Texts<'_>) {
+        let base = texts.base;
         let has_status = |case: &Case, status| case.evidence.writer == Writer::Named(status);
         let unclear = self
             .cases
@@ -396,11 +399,9 @@ impl Comparison {
                 base.with_dependents(unmerged.filter_map(|(item, _)| item.node()).collect());
 
             for (item, case) in &mut self.cases {
-                let note = case.write.as_ref().and_then(|it| it.branch.as_ref());
-                let is_edited_by_author = note.is_some_and(|it| !it.only_follows);
-                if is_edited_by_author
-                    && is_of_author(case, MergeStatus::Unclear)
+                if is_of_author(case, MergeStatus::Unclear)
                     && base.is_among(item, &below)
+                    && !texts.may_be_edited_on_main(item, case)
                 {
                     case.evidence.writer = Writer::Named(MergeStatus::Unmerged);
                 }
@@ -456,6 +457,22 @@ impl Case {
 }
 
 impl Texts<'_> {
+    /// Returns true if main may have edited a resource since the branch of its last write began.
+    fn may_be_edited_on_main(self, item: &Item, case: &Case) -> bool {
+        let (Some(bases), Item::Node(_)) = (self.bases_of_others, item) else {
+            return false;
+        };
+        let arguments = |config: &CommitConfig| {
+            config
+                .digests_of(item)
+                .map(|it| (it.arguments, it.provider))
+        };
+
+        let note = case.write.as_ref().and_then(|it| it.branch.as_ref());
+        let base = note.and_then(|it| bases.get(&it.base));
+        base.is_none_or(|base| arguments(base) != arguments(self.own))
+    }
+
     /// Returns the evidence on something that is the same everywhere.
     fn blank_evidence(self) -> Evidence {
         Evidence {

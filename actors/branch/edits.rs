@@ -65,6 +65,8 @@ pub(crate) struct EditScope {
     upgraded: BTreeSet<Address>,
     /// For each record that it has moved already, the address that the base has.
     moved_from: BTreeMap<Address, Address>,
+    /// The records to which another branch has applied its edits, each with the digest of its note.
+    shared: BTreeMap<Address, String>,
     /// The parts of outputs that it edits, takes back or finishes for its base.
     pub(super) own_outputs: BTreeMap<Item, ()>,
     /// The items that an outside value of the branch may add or remove, each with its recorded
@@ -133,6 +135,7 @@ impl BranchComparison {
             } else {
                 Position::Behind
             },
+            bases_of_others: None,
         };
         let comparison = Comparison::new(texts, recorded, &history).await?;
         Ok(Self {
@@ -271,6 +274,7 @@ impl BranchComparison {
 
         let scope = EditScope {
             moved_from: moved.collect(),
+            shared: shared_notes(&comparison, recorded.records, origin.name.as_ref()),
             reference: origin.reference,
             is_current: origin.is_current,
             name: origin.name,
@@ -396,6 +400,7 @@ impl Branch {
             branch: scope.name.clone()?,
             base: scope.base_commit.clone(),
             resources,
+            shared: scope.shared.clone(),
             removed,
             forgotten: forgotten.map(|it| it.address.clone()).collect(),
             outputs: outputs
@@ -433,7 +438,6 @@ impl Branch {
             base,
             arguments: is.map(|it| it.next_arguments.clone()),
             has_unknowns: is.is_some_and(|it| it.has_unknowns),
-            is_unedited: !scope.edited.contains(&change.address),
             is_upgrade: scope.upgraded.contains(&change.address),
             moved_from: change
                 .moved_from()
@@ -466,6 +470,21 @@ impl OwnValues {
         }
         own
     }
+}
+
+/// Returns the records that have an edit of a branch already, although their notes do not name it.
+fn shared_notes(
+    comparison: &Comparison,
+    records: &Records,
+    branch: Option<&BranchName>,
+) -> BTreeMap<Address, String> {
+    let shared = comparison.cases.iter().filter_map(|(item, case)| {
+        let (record, evidence) = (records.get(item.node()?)?, case.evidence);
+        let note = record.branch_note()?;
+        let is_live = evidence.is_edited && evidence.own == ConfigMatch::Same;
+        (is_live && !note.names(branch?)).then(|| (record.addr.clone(), note.digest()))
+    });
+    shared.collect()
 }
 
 /// Returns the items that only an outside value of the branch sets apart, with their recorded

@@ -173,7 +173,8 @@ impl<'a> LogSearch<'a> {
         match around.find(|it| it.id() == written) {
             Some(around) if digest(&around) == *in_base => digest(item),
             Some(_) => in_base.clone(),
-            // It has edited a part of what this checkout changes as a whole, so neither fits.
+            // The branch has edited one key of a value that this checkout changes as a whole. A
+            // digest that matches nothing leaves the owner unclear.
             None => Some(written.to_owned()),
         }
     }

@@ -29,6 +29,8 @@ pub struct MainCheckout {
     pub name: Option<BranchName>,
     /// The names that `-closed` gives.
     pub closed: BTreeSet<String>,
+    /// The configurations of those commits of [`CommitConfig::bases_in_doubt`] that can be read.
+    pub bases: BTreeMap<String, CommitConfig>,
     /// True if the clone lacks older commits.
     pub is_shallow: bool,
     /// The place of its files, of which none counts as edited.
@@ -50,6 +52,8 @@ pub(crate) struct MergedScope {
     /// The differences whose last writes may be too old to be found in the log.
     pub(super) beyond_log: Vec<Item>,
     pub(super) taken_back: Arc<TakenBack>,
+    /// The closed branches whose work stays, each with an open branch that shares some of it.
+    pub(super) held: BTreeMap<String, BranchName>,
     pub(super) ended_notes: Option<EndedNotes>,
 }
 
@@ -80,9 +84,12 @@ impl Branch {
     ) -> Result<Self, RunError> {
         let is_dirty = checkout.commit.as_ref().is_some_and(|it| it.dirty);
         let commit = checkout.commit.map(|it| it.hash).unwrap_or_default();
+        let held = held_branches(&own, recorded.records, &checkout.closed);
+        let mut closed = checkout.closed;
+        closed.retain(|it| !held.contains_key(it));
         let history = History {
             name: checkout.name,
-            closed: checkout.closed,
+            closed,
             ..History::of_main(commit, ancestry)
         };
         let texts = Texts {
@@ -90,6 +97,7 @@ impl Branch {
             own: &own,
             files: &checkout.files,
             position: Position::Main,
+            bases_of_others: Some(&checkout.bases),
         };
         let comparison = Comparison::new(texts, recorded, &history).await?;
         refuse_older_checkout(&history, recorded.newest, &comparison)?;
@@ -154,6 +162,7 @@ impl Branch {
             history,
             is_shallow: checkout.is_shallow,
             taken_back: Arc::new(of_closed),
+            held,
             ended_notes,
             value_targets: targets.iter().filter(names_value).cloned().collect(),
             beyond_log: comparison
@@ -228,6 +237,27 @@ impl Branch {
         let only_follows = is_unclear && is_merged && planned.is_some() && !has_other_files;
         (!only_follows).then(|| Foreign::written(scope.history.author(&write), is_unclear))
     }
+}
+
+/// Returns the `closed` branches that have an unmerged edit which an open branch has applied too,
+/// each with such a branch. A successor may rely on any of their work, so none is taken back.
+fn held_branches(
+    own: &CommitConfig,
+    records: &Records,
+    closed: &BTreeSet<String>,
+) -> BTreeMap<String, BranchName> {
+    let held = records.values().filter_map(|record| {
+        let note = record
+            .branch_note()
+            .filter(|it| closed.contains(&it.branch.name))?;
+        let holder = note
+            .shared_with
+            .iter()
+            .find(|it| !closed.contains(&it.name))?;
+        let is_unmerged = own.merge_status(record)? == MergeStatus::Unmerged;
+        is_unmerged.then(|| (note.branch.name.clone(), holder.clone()))
+    });
+    held.collect()
 }
 
 /// Fails if `-closed` is given in a checkout that is older than the last apply of main. It may lack

@@ -130,6 +130,17 @@ impl LeftToOthers<'_> {
             )),
             _ => {}
         }
+
+        if let Scope::Merged(scope) = &self.branch.scope {
+            warnings.extend(scope.held.iter().map(|(closed, holder)| {
+                format!(
+                    "the closed branch \"{}\" is not taken back yet, because {} has applied the \
+                     same edits and is still open",
+                    one_line(closed),
+                    Author::Branch(holder.clone(), None)
+                )
+            }));
+        }
         warnings
     }
 

@@ -26,10 +26,8 @@ pub(super) struct BranchWrite {
     pub(super) name: BranchName,
     pub(super) time: Option<Time>,
     /// The commit at which the branch has left its base.
-    base: String,
+    pub(super) base: String,
     edit: Edit,
-    /// True if the branch has only edited something that the item reads.
-    pub(super) only_follows: bool,
     /// The command that has to undo it, if an apply of the old text would not.
     pub(super) undo: Option<Undo>,
 }
@@ -60,7 +58,6 @@ impl LastWrite {
                     time: record.applied_at.or(record.updated_at),
                     base: note.base.clone(),
                     edit: note.edit.clone(),
-                    only_follows: note.only_follows,
                     undo: match &note.moved_from {
                         Some(from) => Some(Undo::MoveTo(from.clone())),
                         None => (note.edit.before.is_none() && record.extras.is_imported)
@@ -104,7 +101,6 @@ impl LastWrite {
                 time: Some(transaction.started),
                 base: edits.base.clone(),
                 edit,
-                only_follows: false,
                 undo: is_forgotten.then_some(Undo::Import),
             });
         }

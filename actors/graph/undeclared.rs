@@ -14,7 +14,7 @@ use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
-/// What other commits mean for the records that a root does not declare.
+/// The effects that other commits have on the records which a root does not declare.
 #[derive(Clone, Default)]
 pub(crate) struct OtherCommits {
     /// The effects of the commits that this job may have skipped.

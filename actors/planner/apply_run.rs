@@ -179,7 +179,7 @@ async fn apply_part(
             turn::finish(context, &plan).await?;
         }
         if is_last {
-            settle::end_notes(context, &plan).await?;
+            settle::update_notes(context, &plan).await?;
         }
         return Ok(Applied {
             outputs,
@@ -349,7 +349,7 @@ impl ApplyRun<'_> {
 
         // A branch is merged or closed whether or not a step has failed.
         if self.is_last
-            && let Err(error) = settle::end_notes(self.context, &self.plan).await
+            && let Err(error) = settle::update_notes(self.context, &self.plan).await
         {
             add_error(&mut applied, error);
         }

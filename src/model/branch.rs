@@ -36,9 +36,9 @@ pub struct BranchNote {
     /// The address that the base has for the resource, if the branch has moved it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved_from: Option<Address>,
-    /// True if the branch has not edited the resource, but only another one that it reads.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub only_follows: bool,
+    /// The other branches that have the same edit, and whose applies have found it live.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub shared_with: BTreeSet<BranchName>,
 }
 
 /// The changes of a plan with `-base`, each with the configuration that the base has for it.
@@ -52,6 +52,10 @@ pub struct BranchEdits {
     /// The resources whose records the plan may write. The log does not have them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub resources: BTreeMap<Address, PlannedEdit>,
+    /// The resources to which another branch has applied the same edit, each with the digest of
+    /// its note. The log does not have them either.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub shared: BTreeMap<Address, String>,
     /// The resources that may lose their records, each with the digest of its arguments in the
     /// base. Here and below, `None` means that the base lacks it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -78,8 +82,6 @@ pub struct PlannedEdit {
     pub arguments: Option<String>,
     /// True if those arguments had unknown parts.
     pub has_unknowns: bool,
-    /// True if the branch does not edit it, but only affects it.
-    pub is_unedited: bool,
     /// True if the branch has chosen another version of its provider than the record has.
     pub is_upgrade: bool,
     /// The address that the plan moves it from.
@@ -112,7 +114,32 @@ impl Record {
     }
 }
 
+impl BranchNote {
+    /// Returns a digest that tells it from any later note. Other branches may come to share it.
+    pub fn digest(&self) -> String {
+        let facts = serde_json::json!([self.branch, self.commit, self.edit, self.moved_from]);
+        ConfigDigests::digest(&facts)
+    }
+
+    /// Returns true if a branch has written or shares it.
+    pub fn names(&self, branch: &BranchName) -> bool {
+        let mut all = self.shared_with.iter().chain([&self.branch]);
+        all.any(|it| it.is_same_request(branch))
+    }
+}
+
 impl BranchEdits {
+    /// Returns a record whose note names this branch too, if it still has the edit that they share.
+    /// Its revision stays, so that no plan gets stale.
+    pub fn share(&self, record: &Record) -> Option<Record> {
+        let digest = self.shared.get(&record.addr)?;
+        record.branch_note().filter(|it| it.digest() == *digest)?;
+
+        let mut next = record.clone();
+        let note = next.extras.branch.as_mut()?;
+        note.shared_with.insert(self.branch.clone()).then_some(next)
+    }
+
     /// Returns true if it has edits that no record can note.
     pub fn needs_log(&self) -> bool {
         !(self.removed.is_empty() && self.outputs.is_empty() && self.policies.is_empty())
@@ -123,6 +150,7 @@ impl BranchEdits {
     pub fn for_log(&self) -> Self {
         Self {
             resources: BTreeMap::new(),
+            shared: BTreeMap::new(),
             ..self.clone()
         }
     }
@@ -185,7 +213,7 @@ impl WriteOrigin<'_> {
             commit: commit.clone(),
             base: edits.base.clone(),
             edit,
-            only_follows: planned.is_unedited,
+            shared_with: BTreeSet::new(),
             moved_from: moved_earlier.or_else(|| planned.moved_from.clone()),
         }));
     }

@@ -1,4 +1,5 @@
-//! Ends the notes of merged and closed branches after an apply of main.
+//! Updates the notes of branches after an apply. Main ends those of merged and closed branches, and
+//! a branch adds its name to those with the same edits.
 //!
 //! A record keeps its revision, so the plans of colleagues stay valid. One that another job holds
 //! or has written meanwhile keeps its note until the next apply.
@@ -10,17 +11,23 @@ use crate::run::RunError;
 use crate::transaction::WriteBack;
 use actix::Actor;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_model::branch::{SettledLog, SettledNote};
-use pravo_model::{Address, NewestJobMark, TransactionId, TransactionKind};
+use pravo_model::branch::SettledLog;
+use pravo_model::{NewestJobMark, Record, TransactionId, TransactionKind};
 use pravo_plan::Plan;
 use pravo_store::{InheritLocks, Records, Versioned};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The number of records that are written at the same time.
 const AT_ONCE: usize = 32;
 
-/// Ends the notes that a plan has found.
-pub(super) async fn end_notes(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+/// Ends or shares the notes that a plan has found.
+pub(super) async fn update_notes(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+    if let Some(edits) = &plan.branch {
+        let addresses = Vec::from_iter(edits.shared.keys().cloned());
+        let stored = context.locker.state().some_records(&addresses).await?;
+        return rewrite(context, &stored, |it| edits.share(it)).await;
+    }
+
     let Some(settlement) = &plan.settlement else {
         return Ok(());
     };
@@ -35,7 +42,8 @@ pub(super) async fn end_notes(context: &RunContext, plan: &Plan) -> Result<(), R
         !items.is_empty()
     });
 
-    let in_records = end_in_records(context, &settlement.records, &stored);
+    let without_note = |it: &Record| settlement.records.get(&it.addr)?.applied_to(it);
+    let in_records = rewrite(context, &stored, without_note);
     tokio::try_join!(in_records, end_in_log(context, &log)).map(drop)
 }
 
@@ -49,17 +57,18 @@ pub(super) async fn announce_notes(context: &RunContext, plan: &Plan) -> Result<
     Ok(())
 }
 
-async fn end_in_records(
+/// Writes the next version of each record that has one.
+async fn rewrite(
     context: &RunContext,
-    notes: &BTreeMap<Address, SettledNote>,
     stored: &Records,
+    next: impl Fn(&Record) -> Option<Record>,
 ) -> Result<(), RunError> {
     let txn = TransactionId::make(context.nodes.clock.as_ref());
     let transaction = context.transaction(&txn, TransactionKind::Apply).start();
 
     let writes = stored.values().filter_map(|record| {
         Some(WriteBack {
-            next: notes.get(&record.addr)?.applied_to(record)?,
+            next: next(record)?,
             read: Versioned::clone(record),
             touched: None,
             inherit: InheritLocks::Only(BTreeSet::new()),

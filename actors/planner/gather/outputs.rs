@@ -36,7 +36,7 @@ struct Shares {
     withheld: BTreeMap<String, Foreign>,
 }
 
-/// What a plan does to the outputs, and what it leaves.
+/// The changes that a plan makes to the outputs, and the outputs that it can't write yet.
 pub(in crate::planner) struct PlannedOutputs {
     pub(in crate::planner) changes: OutputChanges,
     /// The outputs that wait for an undecided part.

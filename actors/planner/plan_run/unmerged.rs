@@ -16,7 +16,7 @@ use pravo_plan::{Plan, Reason};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// What a plan of main means for the notes of branches.
+/// The result of comparing a plan of main with the notes of branches.
 pub(super) struct CheckedNotes<'a> {
     branch: &'a Branch,
     /// The work of open branches that only its changes show, if it does not leave that alone.

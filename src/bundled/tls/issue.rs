@@ -48,7 +48,7 @@ pub(super) enum KeyId {
     Own,
 }
 
-/// What an issuer signs, in the order of section 4.1 of RFC 5280. The library makes its own type
+/// The fields that an issuer signs, as in section 4.1 of RFC 5280. The library makes its own type
 /// only through a builder that needs a signer for each kind of key.
 #[derive(Sequence)]
 struct TbsCertificate {

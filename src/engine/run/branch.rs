@@ -163,6 +163,7 @@ fn main_checkout(context: &Context, top: &Path) -> MainCheckout {
         commit: context.holder().commit,
         name: None,
         closed: BTreeSet::new(),
+        bases: BTreeMap::new(),
         is_shallow: false,
         files: ChangedFiles {
             untracked: BTreeSet::new(),
@@ -179,7 +180,7 @@ fn main_checkout(context: &Context, top: &Path) -> MainCheckout {
 fn find_merged_work(
     pending_run: &PendingRun<'_>,
     compared: &Compared,
-    checkout: MainCheckout,
+    mut checkout: MainCheckout,
 ) -> Result<Branch, Error> {
     let (context, recorded) = (pending_run.context, compared.recorded(pending_run));
 
@@ -194,6 +195,15 @@ fn find_merged_work(
         files,
         ConfigRole::Main,
     )?;
+
+    let bases = own
+        .bases_in_doubt(&records.stored)
+        .into_iter()
+        .filter_map(|commit| {
+            let config = config_at(pending_run, &commit, records, files, ConfigRole::Main)?;
+            Some((commit, config))
+        });
+    checkout.bases = bases.collect();
     context.wait(Branch::of_merged_work(
         own,
         checkout,
@@ -284,21 +294,31 @@ fn limit_own_work(
     }
 
     // If the tip can't be evaluated here, the branch is told to rebase.
-    let snapshot = context
-        .git()
-        .at_top()
-        .and_then(|git| context.snapshots.of(&git, &base.tip));
-    let config = snapshot.ok().and_then(|snapshot| {
-        let config = evaluate_commit(
-            pending_run,
-            &snapshot,
-            records,
-            &base.origin.files,
-            ConfigRole::Branch,
-        );
-        Some(config.ok()?.unwrap_or_default())
-    });
+    let config = config_at(
+        pending_run,
+        &base.tip,
+        records,
+        &base.origin.files,
+        ConfigRole::Branch,
+    );
     comparison.leave_merged_work(base.tip.clone(), config.as_ref(), context.ancestry());
+}
+
+/// Returns the configuration of another commit, if the clone has it and it can be evaluated here.
+fn config_at(
+    pending_run: &PendingRun<'_>,
+    commit: &str,
+    records: &ComparedRecords,
+    files: &ChangedFiles,
+    role: ConfigRole<'_>,
+) -> Option<CommitConfig> {
+    let context = pending_run.context;
+    let snapshot = context
+        .snapshots
+        .of(&context.git().at_top().ok()?, commit)
+        .ok()?;
+    let config = evaluate_commit(pending_run, &snapshot, records, files, role).ok()?;
+    Some(config.unwrap_or_default())
 }
 
 /// Evaluates another commit. Returns `None` if it has no root for this state.

@@ -3,7 +3,7 @@
 //! After a squash, git can't tell that a branch is merged. Its note can, but only until main edits
 //! the same resource again. So each apply of main ends the notes while that is still known.
 
-use super::{BranchNote, ConfigDigests};
+use super::BranchNote;
 use crate::{Address, Record};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +46,7 @@ impl SettledNote {
     /// Gives the record with this note to a commit of main.
     pub fn new(note: &BranchNote, commit: Option<&str>) -> Self {
         Self {
-            digest: digest_of(note),
+            digest: note.digest(),
             commit: commit.map(str::to_owned),
         }
     }
@@ -55,15 +55,11 @@ impl SettledNote {
     /// that no plan gets stale.
     pub fn applied_to(&self, record: &Record) -> Option<Record> {
         let note = record.branch_note()?;
-        (digest_of(note) == self.digest).then(|| {
+        (note.digest() == self.digest).then(|| {
             let mut next = record.clone();
             next.extras.branch = None;
             next.extras.commit = self.commit.as_deref().map(Into::into);
             next
         })
     }
-}
-
-fn digest_of(note: &BranchNote) -> String {
-    ConfigDigests::digest(&serde_json::json!(note))
 }

@@ -72,6 +72,7 @@ fn write(old: &Record, hash: &str, commit: &str, base: Option<&str>) -> Record {
             },
         )]
         .into(),
+        shared: BTreeMap::new(),
         removed: BTreeMap::new(),
         forgotten: BTreeSet::new(),
         outputs: BTreeMap::new(),

@@ -69,9 +69,13 @@ jobs:
         with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
       - run: pravo -C "$ROOT" init
       - run: |
-          code=0; pravo -C "$ROOT" plan -base origin/main -read-only -detailed-exitcode || code=$?
-          test "$code" = 2 || exit "$code"
-          exec pravo -C "$ROOT" apply -stored -lock-timeout 10m
+          code=0; pravo -C "$ROOT" plan -base origin/main -read-only -out "$RUNNER_TEMP/plan" -detailed-exitcode || code=$?
+          case $code in
+            # A plan without changes still claims the edits that another branch has made live.
+            0) exec pravo -C "$ROOT" apply "$RUNNER_TEMP/plan" ;;
+            2) exec pravo -C "$ROOT" apply -stored -lock-timeout 10m ;;
+            *) exit "$code" ;;
+          esac
   # Plans main. It applies a plan without changes at once, and leaves any other to apply-main.
   main:
     if: github.event_name == 'push' || github.event.action == 'closed' && !github.event.pull_request.merged && github.event.pull_request.head.repo.full_name == github.repository

@@ -54,9 +54,10 @@ apply:
     - |
       for root in $ROOTS; do
         pravo -C "$root" init
-        code=0; pravo -C "$root" plan -base origin/main -read-only -detailed-exitcode || code=$?
+        code=0; pravo -C "$root" plan -base origin/main -read-only -out "$PWD/branch.plan" -detailed-exitcode || code=$?
         case $code in
-          0) ;;
+          # A plan without changes still claims the edits that another branch has made live.
+          0) pravo -C "$root" apply "$PWD/branch.plan" ;;
           2) pravo -C "$root" apply -stored -lock-timeout 10m ;;
           *) exit "$code" ;;
         esac

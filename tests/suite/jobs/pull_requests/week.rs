@@ -188,9 +188,8 @@ impl Week {
 
     fn apply(&mut self, at: usize) {
         // A plan without changes is not stored.
-        let line = "pravo plan -base main -store -detailed-exitcode && exit || code=$?
-            test $code = 2 || exit $code
-            pravo apply -stored";
+        let line = "code=0; pravo plan -base main -store -out branch.plan -detailed-exitcode || code=$?
+            case $code in 0) pravo apply branch.plan;; 2) pravo apply -stored;; *) exit $code;; esac";
         let code = self.apply_with(at, line);
         self.check(code == 0 || code == REFUSED, "the job fails");
     }
@@ -392,7 +391,11 @@ impl Week {
             && ["test_thing.s0", "test_thing.s1"]
                 .iter()
                 .any(|it| outcome.printed.contains(it));
+
+        // Two pull requests may make the same rename, and the first then stays until both have ended.
+        let is_held = !self.open.is_empty() && outcome.printed.contains("is not taken back yet");
         match outcome.code {
+            0 | REFUSED if is_held => {}
             0 => self.check(self.pending().is_empty(), "main is green with work left"),
             REFUSED => self.check(may_wait || follows_network, "main is red without grounds"),
             _ => self.check(false, "the job of main fails"),
