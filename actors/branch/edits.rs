@@ -237,7 +237,16 @@ impl BranchComparison {
         // left to main unless it is in the way.
         let mut needed = nodes_of(&comparison, &[Owner::Base]);
         let others = nodes_of(&comparison, &[Owner::Others, Owner::Both]);
-        let bordering = bordering_on(&others, &needed, &own, recorded.records);
+        let mut bordering = bordering_on(&others, &needed, &own, recorded.records);
+
+        // An output that others have written may name an object that the base removes.
+        let has_output_of_others = comparison
+            .owned_by(&[Owner::Others, Owner::Both, Owner::Unclear])
+            .any(|(item, _)| item.output().is_some());
+        if has_output_of_others {
+            let removed = needed.iter().filter(|it| !own.nodes.contains_key(*it));
+            bordering.extend(removed.cloned());
+        }
         needed.retain(|it| {
             !bordering.contains(it) || is_needed(it, &own, &reached, recorded.records)
         });

@@ -79,7 +79,8 @@ impl<'a> ChangedObjects<'a> {
             .all(|it| it.against_record == ConfigMatch::Same))
     }
 
-    fn has_lost_input(&self, output: &OutputDecl) -> bool {
+    /// Returns true if an output may have read an object that is replaced or removed.
+    pub(super) fn has_lost_input(&self, output: &OutputDecl) -> bool {
         let is_in_shrunk_loop = |input: &Address| {
             let name = || loop_around(&self.context.graph, input);
             !self.shrunk.is_empty() && name().is_some_and(|it| self.shrunk.contains(&it))

@@ -15,8 +15,11 @@ pub(crate) const TRY_LATER: &str = "; try again later";
 pub(crate) enum Cause {
     /// The network or the store has trouble. The request may have been carried out.
     Temporary,
-    /// A rate limit has refused the request. That passes in the same way, but nothing was done.
-    RateLimited,
+    /// A rate limit or another request on the key has stopped this one. That passes in the same
+    /// way, but nothing was done.
+    Busy,
+    /// The service that gives out credentials has trouble, so the store was not asked.
+    LoginDown,
     /// The store has no room. Somebody may make some, but hardly within seconds.
     Full,
     /// The credentials have to be read again.
@@ -33,7 +36,7 @@ pub(crate) enum Cause {
 
 impl Cause {
     pub(crate) fn is_temporary(self) -> bool {
-        matches!(self, Self::Temporary | Self::RateLimited)
+        matches!(self, Self::Temporary | Self::Busy | Self::LoginDown)
     }
 }
 

@@ -38,6 +38,7 @@ use service::{Fetched, Tag};
 use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::OnceCell;
@@ -85,6 +86,8 @@ struct Store {
     pack: OnceCell<Entries>,
     usage: Mutex<Usage>,
     freed: Mutex<FreedLocks>,
+    /// True once a delete has counted as done only because the object was gone after a failure.
+    has_assumed_delete: AtomicBool,
 }
 
 impl Bucket {
@@ -115,6 +118,7 @@ impl Bucket {
             pack: OnceCell::new(),
             usage: Mutex::default(),
             freed: Mutex::default(),
+            has_assumed_delete: AtomicBool::new(false),
         };
         Ok(Self {
             store: Arc::new(store),
@@ -211,6 +215,12 @@ impl Bucket {
                 .copied()
         })
         .await
+    }
+
+    /// Returns true if a delete has lost its answer, and has counted as done because the object was
+    /// gone. Another writer may have deleted it.
+    pub fn has_assumed_delete(&self) -> bool {
+        self.store.has_assumed_delete.load(Ordering::Relaxed)
     }
 
     /// Deletes all objects of a directory that nobody else uses.

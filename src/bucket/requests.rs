@@ -13,7 +13,7 @@ use crate::s3::{JsonCall, S3, Surroundings};
 use crate::secrets::Secrets;
 use crate::service::{Change, Deleted, Fetched, Guard, IfMatch, Listed, Service, Tag};
 use pravo_model::meta::Cloud;
-use pravo_model::{BucketLocation, ClockAndRng, hash};
+use pravo_model::{BucketLocation, ClockAndRng, Time, hash};
 use pravo_store::{Error, Retry, RetryBudget, SHORT_WAIT};
 use std::io;
 use std::sync::Arc;
@@ -26,6 +26,9 @@ const ATTEMPTS: u32 = 14;
 
 /// The maximum for a store that has never responded, or that another request has given up on.
 const FEW_ATTEMPTS: u32 = 4;
+
+/// The time for which a login is tried again, although the store has never responded.
+const LOGIN_TIME: Duration = Duration::from_secs(8);
 
 /// The maximum number of times that a request reloads expired credentials.
 const RENEWALS: u32 = 3;
@@ -266,7 +269,7 @@ impl Requests {
             };
             match retry {
                 Retry::Again => self.pause(attempt.min(LAST_GROWING_PAUSE)).await,
-                Retry::AsUsual if self.tries_again(cause, attempt, renewals) => {
+                Retry::AsUsual if self.tries_again(cause, attempt, renewals, sent_at) => {
                     if cause == Cause::Expired {
                         Box::pin(self.service.renew_credentials()).await;
                         renewals += 1;
@@ -301,13 +304,16 @@ impl Requests {
     }
 
     /// Returns true if a failed request should be retried, given the attempts and renewals so far.
-    fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
+    fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32, sent_at: Time) -> bool {
         let can_pass = match cause {
             Cause::Denied | Cause::Full | Cause::NoBucket | Cause::Permanent => false,
             // Credentials that expire during a long wait still get their first renewal.
             Cause::Expired if renewals == 0 && attempt > self.attempts => return true,
             Cause::Expired => renewals < RENEWALS,
-            Cause::NoCredentials | Cause::RateLimited | Cause::Temporary => true,
+            Cause::LoginDown if self.clock.now().since(sent_at) < LOGIN_TIME => {
+                return attempt < self.attempts;
+            }
+            Cause::Busy | Cause::LoginDown | Cause::NoCredentials | Cause::Temporary => true,
         };
         let is_down = self.meter.clock().is_none() || self.has_given_up.load(Ordering::Relaxed);
         can_pass && attempt < self.attempts && (!is_down || attempt < FEW_ATTEMPTS)

@@ -1,8 +1,8 @@
 //! Sends requests to S3, or to a store with its interface.
 
-mod by_key;
 mod client;
 mod failure;
+mod listing;
 
 pub(crate) use client::{AwsLogin, Surroundings};
 
@@ -25,6 +25,7 @@ use md5::{Digest, Md5};
 use pravo_model::BucketLocation;
 use pravo_store::{META, RECORDS};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The name of the metadata that holds the nonce of a write.
 const NONCE: &str = "pravo-nonce";
@@ -45,6 +46,8 @@ pub(crate) struct S3 {
     surroundings: Surroundings,
     meter: Meter,
     secrets: Secrets,
+    /// True once the store has refused to list a part of a directory, as a directory bucket does.
+    lists_whole_directories: AtomicBool,
 }
 
 impl S3 {
@@ -62,6 +65,7 @@ impl S3 {
             surroundings,
             meter,
             secrets,
+            lists_whole_directories: AtomicBool::new(false),
         }
     }
 
@@ -131,9 +135,14 @@ impl S3 {
         key: &str,
         error: SdkError<GetObjectError>,
     ) -> Result<Option<Fetched>, Failure> {
-        // The key itself would come first, so one page is enough.
+        // The key itself would come first, so one page is enough unless it is of a whole directory.
+        let is_enough = |page: &Page| {
+            page.next.is_none() || !self.lists_whole_directories.load(Ordering::Relaxed)
+        };
         let right = match self.list(key, None, None).await {
-            Ok(page) if page.objects.iter().all(|it| it.key != key) => return Ok(None),
+            Ok(page) if is_enough(&page) && page.objects.iter().all(|it| it.key != key) => {
+                return Ok(None);
+            }
             Ok(_) => "s3:GetObject".to_owned(),
             Err(failure) if failure.cause.is_temporary() => return Err(failure),
             Err(_) => format!(
@@ -263,6 +272,10 @@ impl S3 {
             .set_start_after(after.map(str::to_owned))
             .set_continuation_token(token.map(str::to_owned));
         let answer = in_time(0, request.send()).await?;
+        let is_partial = after.is_some() || directory_of(prefix) != prefix;
+        if is_partial && answer.as_ref().is_err_and(is_unsupported) {
+            self.lists_whole_directories.store(true, Ordering::Relaxed);
+        }
         let answer = answer.map_err(needing(&right_to_list(prefix)))?;
 
         let next = match (answer.is_truncated, answer.next_continuation_token()) {
@@ -306,6 +319,15 @@ impl S3 {
 
 fn right_to_list(prefix: &str) -> String {
     format!("s3:ListBucket on the bucket, with no s3:prefix that excludes {prefix:?}")
+}
+
+/// Returns a prefix up to its last slash.
+fn directory_of(prefix: &str) -> &str {
+    prefix.trim_end_matches(|it| it != '/')
+}
+
+fn is_unsupported<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
+    status(error) == Some(501) || error.code() == Some("InvalidRequest")
 }
 
 /// A condition on the tag of a missing object does not hold either.

@@ -10,6 +10,7 @@ use crate::freed::LOCKS;
 use crate::service::{Deleted, Fetched, IfMatch, Listed, Tag};
 use crate::{AT_ONCE, Store, lock};
 use pravo_store::{Error, META, Object, PLANS, RECORDS, Version, WriteOutcome};
+use std::sync::atomic::Ordering;
 use uuid::Uuid;
 
 /// The body of an object that counts as deleted.
@@ -178,7 +179,11 @@ impl Store {
             }
             match self.requests.get(key).await? {
                 Some(found) if found.tag == *condition.tag => self.requests.pause(round).await,
-                found => return Ok(may_be_done && found.is_none()),
+                None if may_be_done => {
+                    self.has_assumed_delete.store(true, Ordering::Relaxed);
+                    return Ok(true);
+                }
+                _ => return Ok(false),
             }
         }
         Err(self

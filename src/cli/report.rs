@@ -150,6 +150,7 @@ pub(crate) fn pick(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn R
             Arc::new(JsonReporter::stream(ui))
         }
         Command::Validate(_) => Arc::new(JsonReporter::of_validation(ui)),
+        Command::Output(_) if global.is_terraform => Arc::new(JsonReporter::of_folder_outputs(ui)),
         _ => Arc::new(JsonReporter::document(
             ui,
             format_flags.redact,

@@ -464,7 +464,11 @@ impl Drop for Run {
     fn drop(&mut self) {
         // A thread that cancels may hold the session at this moment, and ends it then.
         if let Some(session) = self.session.take().and_then(Arc::into_inner) {
-            session.close_without_waiting();
+            // The actors may hold files of other commits, which an early exit would leave behind.
+            let context = &self.context;
+            if context.snapshots.is_empty() && context.command_inputs.bases.is_empty() {
+                session.close_without_waiting();
+            }
         }
         self.deliver_events();
         self.announce_end();

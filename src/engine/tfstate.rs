@@ -5,6 +5,7 @@ mod contents;
 mod dependencies;
 pub(crate) mod encrypted;
 mod export;
+mod instances;
 mod places;
 mod repeats;
 mod same;

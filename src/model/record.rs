@@ -3,6 +3,7 @@
 mod attributes;
 mod carried;
 mod expectations;
+mod migrate;
 mod moves;
 mod packed;
 mod provider;
@@ -603,6 +604,8 @@ impl Record {
         if record.revision == 0 {
             return Err("has the revision 0".to_owned());
         }
+
+        record.drop_edges_across_modules();
         Ok(record)
     }
 }

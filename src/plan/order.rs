@@ -8,6 +8,7 @@
 //!
 //! Read next: `order/steps.rs`, which turns changes into the steps of an apply.
 
+mod declared;
 pub(crate) mod edges;
 mod groups;
 mod outages;

@@ -13,7 +13,7 @@ mod unset;
 pub(crate) mod uses;
 
 use crate::codes;
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, ROOT};
 use crate::error::{Error, Errors, Result};
 use crate::host::Installation;
 use crate::module::names::Item;
@@ -260,6 +260,10 @@ impl Program {
             let Some((module, Item::Resource(target))) =
                 self.configuration.find_block(own, &import.to)
             else {
+                // A later plan may generate the block.
+                if self.configuration.is_validating && own == ROOT && import.can_generate_block() {
+                    continue;
+                }
                 return Err(import
                     .span
                     .invalid("the target of this import is not a declared resource")

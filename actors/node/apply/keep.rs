@@ -284,7 +284,8 @@ impl Run<'_> {
             record.revision = old.revision;
         }
 
-        if self.work.target.change.extras.is_carried_answer {
+        // A carried answer has a lock only if a move of this apply has written its record.
+        if self.work.target.change.extras.is_carried_answer && self.work.lock.is_none() {
             self.write_back(record).await?;
         } else {
             self.put_record(record, LoggedAction::Read).await?;

@@ -25,7 +25,7 @@ const AT_ONCE: usize = 32;
 pub(super) struct SelectedWrites {
     /// The old address of each record that moves, by its new one.
     pub(super) moves: BTreeMap<Address, Address>,
-    /// The records that the moves write, and that have no change of their own.
+    /// The records that the moves write, and that no task of this apply locks.
     pub(super) other_locks: BTreeSet<Address>,
     pub(super) refreshes: Vec<Address>,
 }
@@ -55,7 +55,12 @@ impl SelectedWrites {
         if !selected.moves.is_empty() {
             let records = context.locker.state().records().await?;
             selected.other_locks = moves::affected_by(&selected.moves, &records);
-            selected.other_locks.retain(|it| !is_changed(it));
+
+            // The task of a carried answer takes no lock, so a move that writes its record must.
+            let answers = plan.changes.iter().filter(|it| it.extras.is_carried_answer);
+            let answers = BTreeSet::from_iter(answers.map(|it| &it.address));
+            let lacks_lock = |it: &Address| !is_changed(it) || answers.contains(it);
+            selected.other_locks.retain(lacks_lock);
         }
         Ok(selected)
     }

@@ -126,13 +126,17 @@ async fn compare(
     });
 
     let is_targeted = is_partial && !matches!(options.selection, Selection::All);
-    let changed = is_targeted.then(|| changed_objects(context, results));
+    let changed = is_partial.then(|| changed_objects(context, results));
     let mut selected = BTreeMap::new();
     for (index, output) in graph.outputs.iter().enumerate() {
         let is_selected = match (branch, &changed) {
-            (Some(branch), _) => is_of_branch(output, branch, context, results, options),
-            (None, Some(changed)) => is_of_selection(output, changed, graph, results).await?,
-            (None, None) => !reads_left_out(output, results),
+            (Some(branch), Some(changed)) => {
+                is_of_branch(output, branch, changed, context, results, options)
+            }
+            (None, Some(changed)) if is_targeted => {
+                is_of_selection(output, changed, graph, results).await?
+            }
+            _ => !reads_left_out(output, results),
         };
         if !is_selected {
             continue;
@@ -254,6 +258,7 @@ fn keep_work_of_others(
 fn is_of_branch(
     output: &OutputDecl,
     branch: &Branch,
+    changed: &ChangedObjects<'_>,
     context: &RunContext,
     results: &PlanResults,
     options: &Options,
@@ -261,7 +266,9 @@ fn is_of_branch(
     let name = output.address.as_str();
     match &branch.scope {
         Scope::Edits(_) => {
-            branch.outputs.contains(name) || reads_planned(output, &context.graph, results)
+            branch.outputs.contains(name)
+                || reads_planned(output, &context.graph, results)
+                || changed.has_lost_input(output)
         }
         Scope::Merged(scope) => {
             matches!(options.selection, Selection::All)

@@ -209,12 +209,15 @@ impl PlanRun<'_> {
                 ),
                 // The old record has no node any more. A mere warning would let the plan destroy
                 // the object that the user meant to keep.
-                None if !record.forget && !graph.undecided.keeps(record) => format!(
-                    "{both}; forget one of the two with {}, or remove this line to have {} \
-                     destroyed",
-                    graph.command("state rm"),
-                    graph.spell(from)
-                ),
+                None if !record.forget && !graph.undecided.keeps(record) => {
+                    let other_way = if is_implied(&graph.spelling, from, to) {
+                        format!("move one away with {}", graph.command("state mv"))
+                    } else {
+                        format!("remove this line to have {} destroyed", graph.spell(from))
+                    };
+                    let forget = graph.command("state rm");
+                    format!("{both}; forget one of the two with {forget}, or {other_way}")
+                }
                 _ => {
                     let origin = graph.spelling.part_of(to, Term::Move);
                     let text = format!("{origin}: {both}; remove the line if the move is done");
@@ -226,6 +229,12 @@ impl PlanRun<'_> {
         }
         errors.into_result()
     }
+}
+
+/// Returns true for a move that adding or removing `count` makes without any `moved` block.
+fn is_implied(spelling: &Spelling, from: &Address, to: &Address) -> bool {
+    let without_zeros = |address| Some(spelling.instance(address)?.to_string().replace("[0]", ""));
+    without_zeros(from).is_some_and(|it| Some(it) == without_zeros(to))
 }
 
 fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {

@@ -8,7 +8,8 @@ use crate::planner::context::RunContext;
 use crate::planner::gate::DestroyGate;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
-use pravo_model::{Address, Record};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, Record, Step};
 use pravo_plan::saved::{Selection, closure, reversed};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,12 +93,36 @@ impl Selector<'_> {
                 .cloned()
                 .collect()
         } else {
-            closure(named, &reversed(needs))
-                .into_iter()
-                .cloned()
-                .collect()
+            self.excluded(&named, needs)
         };
         Ok(left_out)
+    }
+
+    /// Returns the `named` nodes, and all that need them.
+    ///
+    /// OpenTofu's edges join blocks, so its destroy keeps every instance of a block that an
+    /// excluded object uses. To destroy no more than that, this does so too.
+    fn excluded(
+        &self,
+        named: &BTreeSet<&Address>,
+        needs: &BTreeMap<Address, Vec<Address>>,
+    ) -> BTreeSet<Address> {
+        let needed_by = reversed(needs);
+        let mut kept = closure(named.clone(), &needed_by);
+        if self.options.destroys() {
+            let spelling = &self.context.graph.spelling;
+            let names = needs.keys().filter(|it| !it.is_group());
+            let names =
+                BTreeMap::from_iter(names.filter_map(|it| Some((it, spelling.instance(it)?))));
+            loop {
+                let siblings = siblings_of_used(&kept, named, &names);
+                if siblings.is_subset(&kept) {
+                    break;
+                }
+                kept.extend(closure(siblings, &needed_by));
+            }
+        }
+        kept.into_iter().cloned().collect()
     }
 
     /// Returns the error for an address that selects nothing. It may lack the key of a module.
@@ -234,4 +259,30 @@ impl Selector<'_> {
         let (graph, records) = (&self.context.graph, self.results.records.clone());
         DestroyGate::new(graph, records, self.options.destroys(), BTreeSet::new())
     }
+}
+
+/// Returns all instances of the blocks that are `kept` only for the `named` objects. In a module
+/// that has one of those objects, only that instance of the module counts.
+fn siblings_of_used<'a>(
+    kept: &BTreeSet<&Address>,
+    named: &BTreeSet<&Address>,
+    names: &BTreeMap<&'a Address, InstanceName>,
+) -> BTreeSet<&'a Address> {
+    fn paths(name: &InstanceName) -> impl Iterator<Item = &[(String, Option<Step>)]> {
+        (0..=name.modules.len()).map(|depth| &name.modules[..depth])
+    }
+
+    let of_named = named.iter().filter_map(|it| names.get(it));
+    let shared = BTreeSet::from_iter(of_named.flat_map(paths));
+    let used = kept.difference(named).filter_map(|it| names.get(it));
+    let blocks = BTreeSet::from_iter(used.filter_map(|name| {
+        let path = paths(name).take_while(|it| shared.contains(it)).last()?;
+        Some((name.block(), path))
+    }));
+
+    let siblings = names.iter().filter(|(_, name)| {
+        let block = name.block();
+        paths(name).any(|path| blocks.contains(&(block.clone(), path)))
+    });
+    siblings.map(|(address, _)| *address).collect()
 }

@@ -177,7 +177,7 @@ impl Transport {
 
         let cause = answer.cause();
         let advice = match cause {
-            Cause::Temporary | Cause::RateLimited => "try again later",
+            Cause::Temporary | Cause::Busy => "try again later",
             Cause::Full => "make room in the store",
             _ if self.is_google() => google::advice(answer),
             _ => azure::advice(answer),

@@ -78,7 +78,7 @@ impl Answer<'_> {
         } = self;
         Meaning::Failed(match (api, status, code) {
             _ if status == 507 || FULL.contains(&code) => Cause::Full,
-            _ if status == 429 || THROTTLING.contains(&code) => Cause::RateLimited,
+            _ if status == 429 || THROTTLING.contains(&code) => Cause::Busy,
             _ if PASSING.contains(&code) => Cause::Temporary,
             (AwsJson, 501, _) => Cause::Denied,
             (_, 501, _) => Cause::Permanent,
@@ -93,11 +93,13 @@ impl Answer<'_> {
             (Google, 412, _) if self.is_about_condition() => return Meaning::LostRace,
 
             // Another operation on the key is under way, which says nothing of the condition.
-            (S3, 409, _) | (Google, 409 | 410, _) => Cause::Temporary,
+            (S3 | Google, 409, _) => Cause::Busy,
+            (Google, 410, _) => Cause::Temporary,
             (S3, _, "NoSuchBucket") | (Azure, _, "ContainerNotFound") | (Google, 404, _) => {
                 Cause::NoBucket
             }
             (S3, _, "ExpiredToken" | "TokenRefreshRequired" | "RequestTimeTooSkewed")
+            | (AwsJson, _, "ExpiredTokenException")
             | (Azure, 403, "AuthenticationFailed")
             | (Azure | Google, 401, _) => Cause::Expired,
             (S3, _, "InvalidAccessKeyId" | "SignatureDoesNotMatch" | "InvalidToken") => {
@@ -137,7 +139,7 @@ impl Answer<'_> {
 #[cfg(test)]
 mod tests {
     use super::Api::{AwsJson, Azure, Google, Login, S3};
-    use super::Cause::{Denied, Expired, Full, NoBucket, Permanent, RateLimited, Temporary};
+    use super::Cause::{Busy, Denied, Expired, Full, NoBucket, Permanent, Temporary};
     use super::Meaning::{Failed, LostRace, Missing};
     use super::*;
 
@@ -148,10 +150,10 @@ mod tests {
             (S3, 404, "", "a page of a proxy", Failed(Permanent)),
             (S3, 404, "NoSuchBucket", "", Failed(NoBucket)),
             (S3, 412, "PreconditionFailed", "", LostRace),
-            (S3, 409, "ConditionalRequestConflict", "", Failed(Temporary)),
-            (S3, 409, "OperationAborted", "", Failed(Temporary)),
-            (S3, 400, "Throttling", "", Failed(RateLimited)),
-            (S3, 403, "RequestThrottled", "", Failed(RateLimited)),
+            (S3, 409, "ConditionalRequestConflict", "", Failed(Busy)),
+            (S3, 409, "OperationAborted", "", Failed(Busy)),
+            (S3, 400, "Throttling", "", Failed(Busy)),
+            (S3, 403, "RequestThrottled", "", Failed(Busy)),
             (S3, 403, "AccessDenied", "explicit deny", Failed(Denied)),
             (S3, 403, "SignatureDoesNotMatch", "", Failed(Permanent)),
             (S3, 400, "ExpiredToken", "", Failed(Expired)),
@@ -179,8 +181,8 @@ mod tests {
                 "constraint",
                 Failed(Permanent),
             ),
-            (Google, 429, "", "", Failed(RateLimited)),
-            (Google, 403, "rateLimitExceeded", "", Failed(RateLimited)),
+            (Google, 429, "", "", Failed(Busy)),
+            (Google, 403, "rateLimitExceeded", "", Failed(Busy)),
             (
                 AwsJson,
                 400,
@@ -188,13 +190,8 @@ mod tests {
                 "",
                 Failed(Denied),
             ),
-            (
-                AwsJson,
-                400,
-                "RequestLimitExceeded",
-                "",
-                Failed(RateLimited),
-            ),
+            (AwsJson, 400, "RequestLimitExceeded", "", Failed(Busy)),
+            (AwsJson, 400, "ExpiredTokenException", "", Failed(Expired)),
             (Login, 403, "AccessDenied", "", Failed(Permanent)),
             (Login, 400, "IDPCommunicationError", "", Failed(Temporary)),
             (Login, 503, "", "", Failed(Temporary)),

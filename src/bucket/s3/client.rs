@@ -9,7 +9,7 @@ mod login;
 mod profiles;
 mod role;
 
-pub(crate) use credentials::NO_CREDENTIALS;
+pub(crate) use credentials::{CHECK_TOKEN, NO_CREDENTIALS};
 
 pub(crate) use json_call::JsonCall;
 pub(crate) use login::AwsLogin;

@@ -1,6 +1,6 @@
 //! Turns the errors of the S3 SDK into failures, and says what to do.
 
-use super::client::NO_CREDENTIALS;
+use super::client::{CHECK_TOKEN, NO_CREDENTIALS};
 use crate::failure::{Answer, Api, Cause, Failure, Meaning, TRY_LATER, causes, describe};
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use std::error::Error;
@@ -21,7 +21,7 @@ impl Failure {
         let is_about_kms = code.starts_with("KMS.") || message.contains("kms:");
 
         let advice = match (cause, status, code) {
-            (Cause::Temporary | Cause::RateLimited, ..) => TRY_LATER,
+            (Cause::Temporary | Cause::Busy, ..) => TRY_LATER,
             (Cause::Full, ..) => "; make room in the store",
             (Cause::NoBucket, ..) => "; create the bucket, as pravo never does",
             (_, _, "RequestTimeTooSkewed") => "; set the clock of this machine",
@@ -62,7 +62,10 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
         }
 
         match causes(&error).find(|cause| cause.starts_with(NO_CREDENTIALS)) {
-            Some(text) if text.ends_with(TRY_LATER) => Self::temporary(text),
+            Some(text) if text.ends_with(TRY_LATER) || text.ends_with(CHECK_TOKEN) => Self {
+                cause: Cause::LoginDown,
+                text,
+            },
             Some(text) => Self {
                 cause: Cause::NoCredentials,
                 text,

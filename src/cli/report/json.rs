@@ -22,6 +22,8 @@ pub(super) struct JsonReporter {
     has_typed_outputs: bool,
     /// True if the document of a failure has the field `valid`.
     is_validation: bool,
+    /// True if scripts take all of standard output for a value, as they do with OpenTofu's.
+    is_bare_value: bool,
 }
 
 impl JsonReporter {
@@ -33,6 +35,7 @@ impl JsonReporter {
             redact,
             has_typed_outputs,
             is_validation: false,
+            is_bare_value: false,
         }
     }
 
@@ -40,6 +43,13 @@ impl JsonReporter {
         Self {
             is_validation: true,
             ..Self::document(ui, false, false)
+        }
+    }
+
+    pub(super) fn of_folder_outputs(ui: Ui) -> Self {
+        Self {
+            is_bare_value: true,
+            ..Self::document(ui, false, true)
         }
     }
 
@@ -141,8 +151,17 @@ impl Reporter for JsonReporter {
         self.ui.result(&pretty_json(document));
     }
 
+    fn output(&self, _: &State, _: &str, value: &Value) -> Result<(), Failure> {
+        if self.is_bare_value {
+            self.ui.result(&format!("{value}\n"));
+        } else {
+            self.document(value.clone());
+        }
+        Ok(())
+    }
+
     fn failure(&self, failure: &Failure) -> Code {
-        if !self.is_stream {
+        if !self.is_stream && !self.is_bare_value {
             let mut document = exit::document(failure);
             if self.is_validation {
                 document["valid"] = false.into();

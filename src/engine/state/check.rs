@@ -38,35 +38,47 @@ impl StateEditor {
         );
         let check = async {
             objects.prepare().await?;
-            conformance::check(&objects, &directory, RACERS, ROUNDS)
-                .await
-                .map_err(|error| match error {
-                    conformance::Failure::Error(error) => error.into(),
-                    wrong => Error::failed(format!(
-                        "state at {location} cannot be locked safely: {wrong}; use another store"
-                    )),
-                })
+            match conformance::check(&objects, &directory, RACERS, ROUNDS).await {
+                Err(conformance::Failure::Error(error)) => Err(error),
+                checked => Ok(checked.err()),
+            }
         };
-        let conditional_deletes = match &location {
+
+        let (broken_rule, conditional_deletes) = match &location {
             StateLocation::Local(path) => {
                 let (checked, path) = (
                     context.wait(check),
                     context.root.join(path).join(&directory),
                 );
                 let cleared = std::fs::remove_dir_all(&path);
-                checked?;
+                let broken_rule = checked?;
                 cleared.map_err(|error| format!("cannot remove {}: {error}", path.display()))?;
-                true
+                (broken_rule, true)
             }
             StateLocation::Bucket(bucket) => {
                 let bucket = context.storage.bucket(bucket)?;
                 let support = context.wait(bucket.probe())?;
-                context
-                    .wait(check)
-                    .and(context.wait(bucket.clear(&directory)))?;
-                support.conditional_deletes
+                let (checked, cleared) =
+                    (context.wait(check), context.wait(bucket.clear(&directory)));
+                let broken_rule = checked?;
+                if broken_rule.is_some() && bucket.has_assumed_delete() {
+                    return Err(Error::failed(format!(
+                        "a request to {location} failed during the check, so a race has no known \
+                         winner; run the check again"
+                    )));
+                }
+                if broken_rule.is_none() {
+                    cleared?;
+                }
+                (broken_rule, support.conditional_deletes)
             }
         };
+
+        if let Some(wrong) = broken_rule {
+            return Err(Error::failed(format!(
+                "state at {location} cannot be locked safely: {wrong}; use another store"
+            )));
+        }
         Ok(StoreCheck {
             location: location.to_string(),
             conditional_deletes,

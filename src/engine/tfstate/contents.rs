@@ -1,10 +1,13 @@
 //! Reads a state file for a Terraform folder that takes it over. Every instance comes in at its own
 //! address, declared or not, with its provider and its dependencies.
 
+use super::instances::InstancesByBlock;
 use super::{File, Tfstate, check_format, path, repeats, unreadable};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::Dialect;
-use pravo_model::terraform::{ProviderName, TAKEN_OVER, TfstateVersion, source, with_source};
+use pravo_model::terraform::{
+    InstanceName, ProviderName, TAKEN_OVER, TfstateVersion, source, with_source,
+};
 use pravo_model::{Address, Mode, Outputs, Record};
 use pravo_plan::decide::same;
 use pravo_store::TakenOver;
@@ -36,8 +39,8 @@ pub(crate) struct TfstateContents {
     used_blocks: HashMap<Address, Vec<String>>,
     /// The same for its deposed objects, by their keys.
     used_by_deposed: HashMap<(Address, String), Vec<String>>,
-    /// The records of each block.
-    instances: HashMap<String, Vec<Address>>,
+    /// The name that each record has in the file.
+    names: HashMap<Address, InstanceName>,
 }
 
 impl TfstateContents {
@@ -124,11 +127,7 @@ impl TfstateContents {
                 record.origin_mut().provider_key = provider.key().into();
                 record.origin_mut().provider = provider.source.into();
 
-                whole
-                    .instances
-                    .entry(name.block())
-                    .or_default()
-                    .push(record.addr.clone());
+                whole.names.insert(record.addr.clone(), name);
                 whole.used_blocks.insert(record.addr.clone(), used);
                 whole.records.insert(record.addr.clone(), record);
             }
@@ -226,8 +225,8 @@ impl TfstateContents {
                     .filter(|it| repeats::is_distinct(it)),
             )
         };
-        let of_block: HashMap<&String, BTreeSet<&str>> = self
-            .instances
+        let instances = InstancesByBlock::of(self.names.values());
+        let of_block: HashMap<&String, BTreeSet<&str>> = instances
             .iter()
             .map(|(block, instances)| (block, distinct_in(instances)))
             .collect();
@@ -254,35 +253,29 @@ impl TfstateContents {
     /// instances. So between nodes that are in `declared`, a large block counts as far as their
     /// edges there say.
     pub(crate) fn add_edges(&mut self, declared: &HashMap<Address, Vec<Address>>) {
-        let mut undeclared = HashMap::<&String, Vec<&Address>>::new();
-        let mut block_of = HashMap::new();
-        for (block, instances) in &self.instances {
-            undeclared.insert(
-                block,
-                instances
-                    .iter()
-                    .filter(|it| !declared.contains_key(*it))
-                    .collect(),
-            );
-            block_of.extend(instances.iter().map(|address| (address, block)));
-        }
+        let all = InstancesByBlock::of(self.names.values());
+        let undeclared = self.names.iter().filter(|it| !declared.contains_key(it.0));
+        let undeclared = InstancesByBlock::of(undeclared.map(|(_, name)| name));
+        let block_of = HashMap::<_, _>::from_iter(
+            all.iter()
+                .flat_map(|(block, instances)| instances.iter().map(move |it| (it, block))),
+        );
 
         for (address, record) in &mut self.records {
+            let modules = &self.names[address].modules;
             let mut dependencies: Vec<&Address> = Vec::new();
-            for (block, all) in self.used_blocks[address]
-                .iter()
-                .filter_map(|it| self.instances.get_key_value(it))
-            {
+            for block in &self.used_blocks[address] {
+                let instances = all.used_from(modules, block);
                 match declared
                     .get(address)
-                    .filter(|_| all.len() > MAX_WHOLE_BLOCK)
+                    .filter(|_| instances.len() > MAX_WHOLE_BLOCK)
                 {
                     Some(edges) => {
                         dependencies
                             .extend(edges.iter().filter(|it| block_of.get(it) == Some(&block)));
-                        dependencies.extend(&undeclared[block]);
+                        dependencies.extend(undeclared.used_from(modules, block));
                     }
-                    None => dependencies.extend(all),
+                    None => dependencies.extend(instances),
                 }
             }
 
@@ -305,8 +298,8 @@ impl TfstateContents {
                 let instances = blocks
                     .into_iter()
                     .flatten()
-                    .filter_map(|it| self.instances.get(it));
-                let used = BTreeSet::from_iter(instances.flatten().filter(|it| *it != address));
+                    .flat_map(|it| all.used_from(modules, it));
+                let used = BTreeSet::from_iter(instances.filter(|it| *it != address));
                 old.dependencies = used.into_iter().cloned().collect();
             }
         }

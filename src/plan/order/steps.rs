@@ -3,7 +3,7 @@
 use super::groups::{Barrier, barriers};
 use super::outages::{self, Outage};
 use super::transitive::through;
-use super::{Edges, Graph, closure, components, renewals, sorted};
+use super::{Edges, Graph, closure, components, declared, renewals, sorted};
 use pravo_model::Address;
 use std::collections::HashMap;
 
@@ -112,6 +112,8 @@ pub(super) enum OrderingReason {
     /// The replacement of a destroyed object reads the other one. If that fails, the old object
     /// still exists.
     Care,
+    /// The text says that a destroyed object uses another destroyed one.
+    Declared,
     /// An update comes before the destroy of something that it used through other objects, or a
     /// record keeps an edge for the destroys of its users.
     Distant,
@@ -130,6 +132,13 @@ pub(super) enum OrderingReason {
     Must,
 }
 
+impl OrderingReason {
+    /// Returns true if the reason only delays a destroy, in case another step fails.
+    pub(super) fn is_precaution(self) -> bool {
+        matches!(self, Self::InUse | Self::Care)
+    }
+}
+
 pub(super) struct Edge {
     pub(super) first: usize,
     pub(super) then: usize,
@@ -143,8 +152,8 @@ pub(super) struct Edge {
 ///   dependent that is updated in place and keeps using it waits for its replacement.
 /// - With `create_before_destroy`, the new object is created, then all below it is created,
 ///   updated or read, and then the old object is destroyed.
-/// - If the rules above allow it, an object is destroyed before its dependencies are updated, and
-///   after everything that its replacement waits for.
+/// - If the rules above allow it, an object is destroyed before its dependencies are updated, after
+///   its dependents in the text, and after everything that its replacement waits for.
 /// - If they allow it, an object is also destroyed before its successor is created, and before a
 ///   data source that depended on it is read.
 ///
@@ -173,6 +182,7 @@ pub fn apply_order(
     edges.extend(barriers.iter().flat_map(Barrier::edges));
     count += barriers.len();
     count += renewals::add(tasks, estate, count, &mut edges);
+    count += declared::add(tasks, estate, count, &mut edges);
 
     // Old and new edges together can form a cycle. Drop the weakest reason first, and only inside
     // the cycles, so that the rest of the apply keeps its order.
@@ -355,8 +365,11 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
 }
 
 /// Returns the predecessors and the successors of each step.
-fn neighbours(count: usize, edges: &[Edge]) -> (Edges, Edges) {
-    let pairs = edges.iter().map(|edge| (edge.first, edge.then));
+pub(super) fn neighbours<'a>(
+    count: usize,
+    edges: impl IntoIterator<Item = &'a Edge, IntoIter: Clone>,
+) -> (Edges, Edges) {
+    let pairs = edges.into_iter().map(|edge| (edge.first, edge.then));
     let after = Edges::of(count, pairs);
     (after.reversed(), after)
 }

@@ -143,6 +143,29 @@ fn objects_end_in_order_through_those_that_stay() {
     );
 }
 
+#[test]
+fn objects_end_against_the_declared_edges_unless_the_records_say_otherwise() {
+    use StepKind::{Gone, Replaced};
+    let estate = graph(&[("role", &[]), ("wait", &["role"]), ("app", &["wait"])]);
+    let of = |tasks: &[(&str, StepKind, &[&str], &[&str])]| order(tasks, &estate).unwrap();
+
+    assert_eq!(
+        of(&[("role", Gone, &[], &[]), ("app", Gone, &[], &[])]),
+        "-app -role"
+    );
+    assert_eq!(
+        of(&[
+            ("role", Replaced, &[], &[]),
+            ("wait", Replaced, &["role"], &[]),
+        ]),
+        "-wait -role +role +wait"
+    );
+    assert_eq!(
+        of(&[("wait", Gone, &[], &[]), ("role", Gone, &[], &["wait"])]),
+        "-role -wait"
+    );
+}
+
 /// Returns the steps in the order in which they become ready.
 fn walk(order: &StepOrder) -> Vec<Step> {
     let mut waits = Vec::from_iter((0..order.steps.len()).map(|step| order.before[step].len()));

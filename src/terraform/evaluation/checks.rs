@@ -50,6 +50,9 @@ impl Evaluation {
                         }
                     }
                 }
+                Item::Import(index) => {
+                    errors.keep(self.check_import_targets(instance, index));
+                }
                 // A plan evaluates those that it covers anyway.
                 Item::Output(_) if self.is_outermost(instance) && self.impure.is_none() => {}
                 _ => drop(errors.keep(self.item(instance, item))),
@@ -205,6 +208,7 @@ impl Evaluation {
                 }
                 _ if self.doubtful.contains(&(instance, item)) => true,
                 Item::Check(_) => true,
+                Item::Import(index) => self.check_import_targets(instance, index).is_err(),
                 Item::Resource(index) => text.resources[index].conditions().next().is_some(),
                 Item::Variable(index) => {
                     !text.variables[index].validations.is_empty() && reads_nodes()

@@ -11,7 +11,8 @@ use crate::module::statement::{Import, Segment, instance_key};
 use crate::moves::record_address;
 use crate::program::graph::Symbol;
 use crate::value::{Entries, Value};
-use pravo_model::{Address, Data, Diagnostic, Step, Type};
+use pravo_model::terraform::spelling;
+use pravo_model::{Address, Data, Diagnostic, Mode, Step, Type};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The calls that lead to the module instance in which an address starts.
@@ -39,7 +40,8 @@ pub(super) fn ids(import: &Import, calls: &Calls, frame: &Frame<'_>) -> Result<V
             return Ok(Value::unknown(Type::Dynamic));
         };
         if ids.insert(address.to_string(), id).is_some() {
-            return Err(import.span.invalid(format!("{address} is imported twice")));
+            let name = import.spell(address.as_str());
+            return Err(import.span.invalid(format!("{name} is imported twice")));
         }
     }
     Ok(Value::object(ids))
@@ -164,26 +166,17 @@ impl Evaluation {
             };
 
             for (address, id) in ids {
-                let may_appear = || {
-                    Address::parse(address).is_ok_and(|it| {
-                        self.tree
-                            .undecided
-                            .iter()
-                            .any(|block| it.is_in(block.address.as_str()))
-                    })
-                };
                 match self.tree.by_address.get(address.as_str()) {
                     // A caller may import to the same address as its module, and then wins.
                     Some(node) if importers.insert(*node, instance) != Some(instance) => {}
                     Some(_) => {
-                        return Err(import.span.invalid(format!("{address} is imported twice")));
+                        let name = import.spell(address);
+                        return Err(import.span.invalid(format!("{name} is imported twice")));
                     }
-                    None if may_appear() => waiting.push(id.as_str().map(str::to_owned)),
-                    None => {
-                        return Err(import.span.invalid(format!(
-                            "the target of this import, {address}, is not declared"
-                        )));
+                    None if self.may_appear(address) => {
+                        waiting.push(id.as_str().map(str::to_owned));
                     }
+                    None => {}
                 }
             }
         }
@@ -196,5 +189,50 @@ impl Evaluation {
             waiting.push(None);
         }
         Ok((importers.into_keys().collect(), waiting))
+    }
+
+    /// Fails if an import names an instance that its block does not have. A destroy imports
+    /// nothing, so this is one of the checks that it skips.
+    pub(super) fn check_import_targets(&self, instance: usize, index: usize) -> Result<()> {
+        let ids = self.item(instance, Item::Import(index)).ok();
+        let mut addresses = ids
+            .iter()
+            .filter_map(Value::entries)
+            .flat_map(Entries::keys);
+        let is_declared = |address: &String| {
+            self.tree.by_address.contains_key(address.as_str()) || self.may_appear(address)
+        };
+        let Some(address) = addresses.find(|it| !is_declared(it)) else {
+            return Ok(());
+        };
+
+        let import = &self.text_of(instance).imports[index];
+        Err(import.span.invalid(format!(
+            "the target of this import, {}, is not declared",
+            import.spell(address)
+        )))
+    }
+
+    /// Returns true if an address lies in a block whose instances are not known yet.
+    fn may_appear(&self, address: &str) -> bool {
+        let mut blocks = self.tree.undecided.iter();
+        Address::parse(address).is_ok_and(|it| blocks.any(|block| it.is_in(block.address.as_str())))
+    }
+}
+
+impl Import {
+    /// Returns true if `-generate-config-out` can write the block that it imports to.
+    pub(crate) fn can_generate_block(&self) -> bool {
+        let is_plain = |it: &Segment<_>| it.key.is_none() && !it.is_module();
+        self.for_each.is_none() && matches!(&self.to[..], [target] if is_plain(target))
+    }
+
+    /// Returns the address of one of its targets in Terraform's spelling.
+    fn spell(&self, address: &str) -> String {
+        let parts = Address::parse(address).ok().zip(self.to.last());
+        parts.map_or_else(
+            || address.to_owned(),
+            |(address, last)| spelling(&address, Mode::Managed, &last.kind),
+        )
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Influence {
 impl Influence {
     pub(super) fn add(&mut self, value: &Value) {
         self.marks = self.marks.union(value.marks());
-        self.is_unknown |= value.has_unknown_shape();
+        self.is_unknown |= value.is_unknown();
     }
 
     pub(super) fn join(&mut self, other: Self) {
@@ -192,7 +192,7 @@ impl<'a> Evaluator<'a> {
                     }
                 };
                 let element = sample.kind();
-                if base.has_unknown_shape() {
+                if base.is_unknown() {
                     Value::unknown(types::list(element)).not_null()
                 } else if items.iter().all(|item| item.kind() == element) {
                     Value::list(element, items)

@@ -124,6 +124,43 @@ fn an_apply_whose_every_write_loses_its_first_answer_succeeds() {
     assert_eq!(server.keys("locks/"), [""; 0]);
 }
 
+#[test]
+fn a_delete_that_has_to_be_sent_again_does_not_condemn_the_store() {
+    for (status, code, exit_code, verdict) in [
+        (409, "ConditionalRequestConflict", 0, ""),
+        (500, "InternalError", 1, "run the check again"),
+    ] {
+        let (estate, server) = served(&[], "");
+        let mut has_failed = false;
+        server.fail(move |request| {
+            let is_due = request.method == "DELETE" && request.key.ends_with("/absent");
+            (is_due && !std::mem::replace(&mut has_failed, true))
+                .then_some(Fault::Refuse(status, code))
+        });
+        has(&estate.ends(exit_code, "state check-store"), verdict);
+        assert_eq!(server.store().injected.len(), 1);
+    }
+}
+
+#[test]
+fn a_store_that_lists_only_whole_directories_keeps_a_state() {
+    let (estate, server) = served(&[], "a: T");
+    server.fail(|request| {
+        let prefix = request.parameter("prefix")?;
+        if request.parameter("start-after").is_some() {
+            return Some(Fault::Refuse(501, "NotImplemented"));
+        }
+        (!prefix.ends_with('/')).then_some(Fault::Refuse(400, "InvalidRequest"))
+    });
+
+    estate.apply();
+    for line in ["state check-store", "destroy -auto-approve"] {
+        estate.ends(0, line);
+    }
+    assert_eq!(estate.deeds(), ["create a", "delete a"]);
+    assert!(!server.store().injected.is_empty());
+}
+
 /// Answers that say "no such key" are among them, which differ from other 404s by their body.
 #[test]
 fn an_apply_whose_every_first_answer_breaks_off_succeeds() {

@@ -257,9 +257,10 @@ impl Player {
         let line = format!("plan -detailed-exitcode {keep} {flags}");
         let plan = self.run(step, Role::Look, &line)?;
 
-        // A plan without changes is not stored.
+        // A plan without changes is not stored, even if work waits for a branch.
         let needs_changes = matches!(step.route, Route::Pipeline | Route::Stored);
-        if plan.code != Some(2) && (plan.code != Some(0) || needs_changes) {
+        let is_dropped = plan.printed.contains("so it was not stored");
+        if is_dropped || plan.code != Some(2) && (plan.code != Some(0) || needs_changes) {
             return Ok(plan.code);
         }
         if let Trouble::Colleague(number) = step.trouble {

@@ -53,6 +53,10 @@ const REASONS: &[Reason] = &[
         let is_missing = |id: &String| !it.before.objects.contains_key(id);
         it.root.any(|it| it.import.as_ref().is_some_and(is_missing))
     }),
+    ("can't be imported before the configuration", |it| {
+        it.root
+            .any(|it| it.import.is_some() && it.has(Via::Provider))
+    }),
     ("-allow-skipped", |it| it.history.has_skipped_commit),
     ("can't be checked for drift", |it| it.root.has_rounds()),
     ("can't be read before its provider is configured", |it| {

@@ -135,7 +135,6 @@ impl Witness {
             ended,
             given_plan,
             is_recheck: false,
-            is_in_folder: root.join("main.tf").exists(),
             calls,
             read: reads.into_iter().map(|it| it.object.id).collect(),
             before,

@@ -17,6 +17,7 @@ use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
 use aws_sdk_s3::error::{ConnectorError, ErrorMetadata};
+use aws_sdk_sts::operation::assume_role_with_web_identity::AssumeRoleWithWebIdentityError;
 use pravo_model::BucketLocation;
 use pravo_model::meta::AssumeRole;
 use std::error::Error;
@@ -24,6 +25,10 @@ use std::sync::Mutex;
 
 /// The prefix of every message about missing credentials.
 pub(crate) const NO_CREDENTIALS: &str = "no credentials (";
+
+/// The advice if the token service refuses a token. It does so for a wrong one, and also whenever
+/// it fails to fetch the keys of the issuer.
+pub(crate) const CHECK_TOKEN: &str = "; check the token and its audience, or try again later";
 
 const GENERAL_ADVICE: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile";
 
@@ -169,8 +174,7 @@ struct Explained {
 
 impl Explained {
     fn explain(&self, error: &CredentialsError) -> String {
-        let causes = std::iter::successors(Some(error as &dyn Error), |&error| error.source());
-        let causes: Vec<String> = causes.map(ToString::to_string).collect();
+        let causes: Vec<String> = causes_of(error).map(ToString::to_string).collect();
         // The credentials with which a role is assumed may be missing.
         if let Some(whole) = causes.iter().find(|text| text.starts_with(NO_CREDENTIALS)) {
             return whole.clone();
@@ -185,6 +189,9 @@ impl Explained {
             let is_chain = matches!(error, CredentialsError::CredentialsNotLoaded(_));
             let short = innermost.split(['\n', '.']).next().filter(|_| is_chain);
             *reason = one_line(short.unwrap_or(innermost));
+        }
+        if code_of(error) == Some("InvalidIdentityToken") {
+            return format!("{NO_CREDENTIALS}{reason}){CHECK_TOKEN}");
         }
         if is_outage(error) {
             return format!("{NO_CREDENTIALS}{reason}){TRY_LATER}");
@@ -206,17 +213,29 @@ fn is_outage(error: &CredentialsError) -> bool {
     };
 
     // The default chain has asked each source, and none applies to this machine.
-    let mut causes = std::iter::successors(Some(error as &dyn Error), |&error| error.source());
-    !matches!(error, CredentialsError::CredentialsNotLoaded(_))
-        && causes.any(|cause| {
-            let code = cause
-                .downcast_ref::<ErrorMetadata>()
-                .and_then(|it| it.code());
+    if matches!(error, CredentialsError::CredentialsNotLoaded(_)) {
+        return false;
+    }
+    code_of(error).is_some_and(|it| is_passing(400, it))
+        || causes_of(error).any(|cause| {
             let bare = cause.downcast_ref::<BareStatus>();
-            cause.is::<ConnectorError>()
-                || code.is_some_and(|it| is_passing(400, it))
-                || bare.is_some_and(|it| is_passing(it.0, ""))
+            cause.is::<ConnectorError>() || bare.is_some_and(|it| is_passing(it.0, ""))
         })
+}
+
+/// Returns the code with which a service has refused a login.
+fn code_of(error: &CredentialsError) -> Option<&str> {
+    causes_of(error).find_map(|cause| {
+        // An error that the SDK has a type for does not name its metadata as a cause.
+        match cause.downcast_ref::<AssumeRoleWithWebIdentityError>() {
+            Some(typed) => typed.meta().code(),
+            None => cause.downcast_ref::<ErrorMetadata>()?.code(),
+        }
+    })
+}
+
+fn causes_of(error: &CredentialsError) -> impl Iterator<Item = &(dyn Error + 'static)> {
+    std::iter::successors(Some(error as &dyn Error), |&error| error.source())
 }
 
 impl ProvideCredentials for Explained {

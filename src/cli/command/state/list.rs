@@ -1,6 +1,5 @@
 //! `pravo state list`: the addresses of the records.
 
-use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::state::{Attribute, RecordedResource};
@@ -57,14 +56,10 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     let state = context.project.state()?;
     let records = state.records()?;
     if records.is_empty() && !state.exists() && context.global.is_terraform {
-        let text = format!(
+        return Err(Failure::new(format!(
             "there is no state at {}, nor a state file",
             state.location()
-        );
-        match context.global.compat_mode {
-            CompatMode::OpenTofu => return Err(Failure::new(text)),
-            CompatMode::Pravo => context.warn(&text),
-        }
+        )));
     }
 
     // As in Terraform, a whole address selects no other that only begins like it.
@@ -75,7 +70,7 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
             record.address().as_str().starts_with(prefix)
         }
     };
-    if context.global.compat_mode == CompatMode::OpenTofu
+    if context.global.is_terraform
         && let Some(unknown) =
             (filter.prefixes.iter()).find(|prefix| !records.iter().any(|it| is_below(it, prefix)))
     {

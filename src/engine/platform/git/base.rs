@@ -40,6 +40,12 @@ impl MergeBases {
         root.clone_into(&mut base.origin.files.root);
         Ok(base)
     }
+
+    /// Returns true if no files of a base were written.
+    pub(crate) fn is_empty(&self) -> bool {
+        let known = self.0.lock();
+        known.unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
 }
 
 impl MergeBase {

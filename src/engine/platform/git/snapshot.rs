@@ -60,6 +60,12 @@ impl Snapshots {
         Ok(Arc::clone(&known[commit]))
     }
 
+    /// Returns true if no files of a commit were written.
+    pub(crate) fn is_empty(&self) -> bool {
+        let known = self.by_commit.lock();
+        known.unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+
     /// Returns the paths of all files that git tracks.
     pub(crate) fn tracked_paths(&self, git: &Git) -> Result<BTreeSet<PathBuf>, String> {
         Ok(self.checkout(git)?.tracked.clone())

@@ -143,6 +143,37 @@ fn a_role_is_assumed_once_with_the_other_credentials() {
 }
 
 #[test]
+fn a_login_that_may_work_in_a_moment_is_tried_again() {
+    let (estate, _server) = served(&[], "a: T");
+    let token = estate.world.dir.join("token");
+    std::fs::write(&token, "made-up").unwrap();
+
+    for (answer, advice) in [
+        (
+            "<ErrorResponse><Error><Code>InvalidIdentityToken</Code></Error></ErrorResponse>",
+            "; check the token",
+        ),
+        (
+            "<ErrorResponse><Error><Code>IDPCommunicationError</Code></Error></ErrorResponse>",
+            "; try again later",
+        ),
+    ] {
+        let sts = Canned::start(None, 400, answer);
+        let variables = [
+            NO_KEYS,
+            ("AWS_ENDPOINT_URL_STS", &sts.url),
+            ("AWS_MAX_ATTEMPTS", "6"),
+            ("AWS_ROLE_ARN", "arn:aws:iam::1:role/r"),
+            ("AWS_WEB_IDENTITY_TOKEN_FILE", token.to_str().unwrap()),
+        ];
+        has(&plan(&estate, &variables).1, advice);
+
+        let asked = sts.requests.lock().unwrap().clone();
+        assert!(asked.matches("Action=AssumeRole").count() >= 6, "{asked}");
+    }
+}
+
+#[test]
 fn the_message_of_the_store_is_shown_without_credentials() {
     let (estate, store) = (fresh("a: T"), Canned::refusing(None));
     keep_at(&estate, &store.url, "");

@@ -41,7 +41,8 @@ impl Player {
         let number = self.root.at(number).number;
         let records = self.snapshot().records.into_iter();
         let of_block = records.filter(|it| it.attributes.slot().number == number);
-        let plain = of_block.filter(|it| !it.is_gone && it.deposed.is_empty());
+        let plain =
+            of_block.filter(|it| !it.is_gone && !it.is_planned_import && it.deposed.is_empty());
         let first = plain.min_by(|one, other| one.addr.cmp(&other.addr))?;
         Some((first.addr, first.attributes))
     }

@@ -27,16 +27,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.says("-allow-skipped"),
     },
     Exclusion {
-        name: "plan-is-stale-by-its-own-move",
-        invariant: Invariant::NotRefused,
-        what: "",
-        fits: |run| {
-            run.code == Some(3)
-                && run.shown().iter().any(|it| it.action.contains("moved"))
-                && (run.says("changed while it waited") || run.says("is stale"))
-        },
-    },
-    Exclusion {
         name: "destroy-is-refused-beside-a-moving-protection",
         invariant: Invariant::NotRefused,
         what: "not known what the $lifecycle",
@@ -47,18 +37,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::NotRefused,
         what: "after an upgrade",
         fits: |run| run.line.is_destroy() && run.says("cannot be configured before"),
-    },
-    Exclusion {
-        name: "edge-in-the-text-orders-no-delete",
-        invariant: Invariant::InOrder,
-        what: "uses it in the text",
-        fits: |_| true,
-    },
-    Exclusion {
-        name: "edge-from-tfstate-crosses-module-instances",
-        invariant: Invariant::Contained,
-        what: "in another instance of the module: Delete",
-        fits: |run| run.is_in_folder && run.options().is_destroy(),
     },
     Exclusion {
         name: "target-gives-one-block-two-providers",

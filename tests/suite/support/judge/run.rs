@@ -33,7 +33,6 @@ pub(crate) struct Run {
     pub(super) given_plan: Option<Ended>,
     /// True if the command plans again what has just been applied with exit code 0.
     pub(crate) is_recheck: bool,
-    pub(super) is_in_folder: bool,
     /// The creates, updates and deletes, in their order.
     pub(crate) calls: Vec<Call>,
     /// The `id`s of the objects that the provider was asked to read.

@@ -22,6 +22,8 @@ pub(crate) struct Record {
     pub(crate) deposed: Vec<Object>,
     pub(crate) is_tainted: bool,
     pub(crate) is_gone: bool,
+    /// True if a plan in CUE has imported the object, and no apply has confirmed that.
+    pub(crate) is_planned_import: bool,
 }
 
 /// A root at one moment. A state in a bucket, or a sealed one, looks empty.
@@ -61,6 +63,7 @@ impl Record {
             deposed: deposed.collect(),
             is_tainted: record["tainted"] == true,
             is_gone: record["gone"] == true,
+            is_planned_import: record["planned_import"] == true,
         }
     }
 
