@@ -80,7 +80,7 @@ impl Comparison {
 
         comparison.ask_log(texts, recorded, history).await?;
         comparison.find_writers(texts, history);
-        comparison.follow_unmerged_edits(texts);
+        comparison.follow_unmerged_edits(texts, &records);
         comparison.follow_moves(texts.own, &records);
 
         // The record of a data source names no commit.
@@ -350,6 +350,16 @@ impl Comparison {
                 case.evidence.writer =
                     history.writer(write, case.recorded.as_ref(), in_base.as_ref());
             }
+
+            // A change that has failed leaves no digest, and may still have changed the object.
+            let has_failed = case
+                .recorded
+                .as_ref()
+                .is_some_and(|it| it.arguments.is_none());
+            if has_failed && case.evidence.writer == Writer::Named(MergeStatus::Unclear) {
+                case.evidence.base = ConfigMatch::Differs;
+                case.evidence.own = ConfigMatch::Differs;
+            }
         }
     }
 
@@ -377,10 +387,12 @@ impl Comparison {
         }
     }
 
-    /// A branch may edit both a resource and one that reads it. The base is evaluated with the new
-    /// record of the first, so the second has a configuration that its note can't know. It is as
-    /// unmerged as the first, unless main has edited it too.
-    fn follow_unmerged_edits(&mut self, texts: Texts<'_>) {
+    /// One apply of a branch may change both a resource and one that reads it. The base is
+    /// evaluated with the new record of the first, so the second has a configuration that its note
+    /// can't know. It is still unmerged, unless main has edited it too.
+    ///
+    /// The first change is either an unmerged edit, or work of the base that the branch finished.
+    fn follow_unmerged_edits(&mut self, texts: Texts<'_>, records: &Records) {
         let base = texts.base;
         let has_status = |case: &Case, status| case.evidence.writer == Writer::Named(status);
         let unclear = self
@@ -395,8 +407,16 @@ impl Comparison {
                 .cases
                 .iter()
                 .filter(|(_, it)| is_of_author(it, MergeStatus::Unmerged));
-            let below =
-                base.with_dependents(unmerged.filter_map(|(item, _)| item.node()).collect());
+            let mut changed = Vec::from_iter(unmerged.filter_map(|(item, _)| item.node()));
+
+            let doubts = self.cases.values();
+            let doubts = doubts.filter(|it| is_of_author(it, MergeStatus::Unclear));
+            let applies = BTreeSet::from_iter(doubts.filter_map(|it| it.txn.as_ref()));
+            let finished = records.values().filter(|it| {
+                it.branch_note().is_none() && it.txn.as_ref().is_some_and(|it| applies.contains(it))
+            });
+            changed.extend(finished.map(|it| &it.addr));
+            let below = base.with_dependents(changed);
 
             for (item, case) in &mut self.cases {
                 if is_of_author(case, MergeStatus::Unclear)
