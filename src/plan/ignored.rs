@@ -4,8 +4,8 @@ use crate::decide::value_at;
 use crate::normal::{canonical, change, many};
 use crate::propose::inside;
 use crate::{Path, PathStep};
-use pravo_model::Data;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock};
+use pravo_model::{Data, Type};
 
 /// Says how ignored values enter a configuration. The languages differ in two details.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -154,7 +154,13 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep], rule: IgnoreRule) {
     match (step, into) {
         (_, Data::Dynamic(kind, inner)) => {
             let before = inner.clone();
-            put(inner, from, path, rule);
+            let is_whole = rule == IgnoreRule::Terraform && ends_in_key_of_object(kind, path);
+            put(
+                inner,
+                from,
+                &path[..path.len() - usize::from(is_whole)],
+                rule,
+            );
 
             // The copied part may have another type than the one that it replaces.
             if let Some(other) = other_kind.filter(|it| *it != kind && before != *inner) {
@@ -187,6 +193,21 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep], rule: IgnoreRule) {
         }
         _ => {}
     }
+}
+
+/// Returns true if a path ends in a quoted key of an object. OpenTofu then ignores that whole
+/// object.
+fn ends_in_key_of_object(kind: &Type, path: &[PathStep]) -> bool {
+    let inner = match (kind, path) {
+        (Type::Object(..), [PathStep::Key(_)]) => return true,
+        (Type::Object(kinds, _), [PathStep::Attribute(name) | PathStep::Key(name), ..]) => {
+            kinds.get(name)
+        }
+        (Type::Tuple(kinds), [PathStep::Index(index), ..]) => kinds.get(*index),
+        (Type::List(element) | Type::Map(element), [_, ..]) => Some(&**element),
+        _ => None,
+    };
+    inner.is_some_and(|it| ends_in_key_of_object(it, &path[1..]))
 }
 
 /// Copies one entry of a map, which may be null on either side.

@@ -294,14 +294,25 @@ impl Program {
 }
 
 /// Returns the part that an entry of `ignore_changes` stands for. OpenTofu allows a key in quotes
-/// after a list: at the end of the path it means the whole list, and elsewhere nothing.
+/// after a list: at the end of the path it means the whole list, and elsewhere nothing. Such a key
+/// at the end also means the whole of an object.
 fn ignored_part(
     schema: &Block,
     path: &AttributePath,
 ) -> Result<Option<AttributePath>, AttributePathError> {
     let why = match schema.locate(path) {
         Err(why @ (AttributePathError::Missing | AttributePathError::InSet)) => why,
-        _ => return Ok(Some(path.clone())),
+        Ok(located) => {
+            return Ok(Some(match (&path.0[..], located.0.last()) {
+                ([object @ .., PathStep::Key(_)], Some(PathStep::Attribute(_)))
+                    if !object.is_empty() =>
+                {
+                    AttributePath(object.to_vec())
+                }
+                _ => path.clone(),
+            }));
+        }
+        Err(_) => return Ok(Some(path.clone())),
     };
 
     for (at, step) in path.0.iter().enumerate() {
