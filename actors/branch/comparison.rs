@@ -383,6 +383,7 @@ impl Comparison {
                 && case.evidence.writer == Writer::Base
             {
                 (case.evidence.writer, case.author) = (writer, author);
+                case.evidence.base = ConfigMatch::Differs;
             }
         }
     }

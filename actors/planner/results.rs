@@ -150,7 +150,7 @@ impl PlanResults {
         let scope = context.findings.branch.as_ref().map(|it| &it.scope);
         matches!(scope, Some(Scope::Merged(_)))
             && self.foreign.contains_key(node)
-            && self.records.get(node).is_some()
+            && self.records.get(node).is_some_and(|it| !it.gone)
     }
 
     pub(super) fn new(

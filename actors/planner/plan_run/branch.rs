@@ -58,7 +58,7 @@ impl PlanRun<'_> {
 
         // A record can stand in for the node of another branch, unless it is gone or has to decide.
         let inputs = chosen.iter().filter_map(|node| all.get(*node)).flatten();
-        let missing = inputs.filter(|node| self.results.records.get(node).is_none());
+        let missing = inputs.filter(|node| self.results.records.get(node).is_none_or(|it| it.gone));
         let needed = missing.chain(deciders).chain(&self.replaced);
         self.refuse_conflicts(branch, needed.filter(|node| is_foreign(node)).collect())?;
 

@@ -191,12 +191,17 @@ fn undone_branch(seen: &Evidence) -> Option<String> {
 }
 
 fn early_delete(seen: &Evidence) -> Option<String> {
+    let is_recorded = |user: &Object| seen.before.recorded_ids().contains(&&user.id);
+    let is_known_user = |user: &Object, used: &Object| is_recorded(user) && user.holds(used);
+
+    // Without a record, only the text can tell what an object holds.
     let is_user_in_text = |user: &Object, used: &Object| {
         let ends = declaration_of(seen, user).zip(declaration_of(seen, used));
+        let counts = |via: Via| via == Via::DependsOn || user.holds(used);
         user.slot().module_key() == used.slot().module_key()
             && ends.is_some_and(|(user, used)| {
                 let mut edges = user.edges.iter();
-                edges.any(|it| it.via == Via::DependsOn && it.to == used.number)
+                edges.any(|it| counts(it.via) && it.to == used.number)
             })
     };
 
@@ -204,10 +209,9 @@ fn early_delete(seen: &Evidence) -> Option<String> {
     let decides_round = |used: &Object| used.slot().number == 0 && seen.root.has_rounds();
 
     let (used, user) = seen.early_delete(|user, used| {
-        !decides_round(used) && (user.holds(used) || is_user_in_text(user, used))
+        !decides_round(used) && (is_known_user(user, used) || is_user_in_text(user, used))
     })?;
-    let is_recorded = seen.before.recorded_ids().contains(&&user.id);
-    let how = if is_recorded && user.holds(used) {
+    let how = if is_known_user(user, used) {
         "holds its id"
     } else {
         "uses it in the text"

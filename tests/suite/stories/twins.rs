@@ -50,11 +50,17 @@ const ALLOWED: &[Allowed] = &[
         "A reference names a resource when some prefix of its path is the address of one",
         |it| it.story.has_module && it.command().is_some_and(|it| it.selection().is_some()),
     ),
-    // In a folder, it waits only for the resources that it names. A protected reader then passes.
+    // In a folder, it waits only for the resources that it names. Its readers then stay, also if
+    // they are protected.
     (
         "pravo reads a data source during the plan when none of the resources it depends on has a \
          pending change",
-        |it| it.folder.has_succeeded && !it.cue.has_succeeded && it.has_edge(Via::DataSource),
+        |it| {
+            let replaces_more = !it.cue.losers.is_subset(&it.folder.losers);
+            it.folder.has_succeeded
+                && (replaces_more || !it.cue.has_succeeded)
+                && it.has_edge(Via::DataSource)
+        },
     ),
 ];
 
@@ -185,9 +191,11 @@ fn first_difference<'a>(
         .enumerate();
 
     // CUE may destroy less: it drops a replacement where "the resource has nothing left to do".
+    // The folder may then still have the old object beside an equal new one.
     let (count, (folder, cue)) = pairs.find(|(_, (folder, cue))| {
         folder.has_succeeded != cue.has_succeeded
-            || folder.objects != cue.objects
+            || BTreeSet::from_iter(&folder.objects) != BTreeSet::from_iter(&cue.objects)
+            || folder.objects.len() < cue.objects.len()
             || !cue.losers.is_subset(&folder.losers)
     })?;
     Some(Difference {
