@@ -117,6 +117,8 @@ impl Moves {
                     .unwrap_or(configuration.rules().removed_destroys);
                 *moves.removed.entry(block).or_insert(true) &= destroys;
             }
+
+            let mut sources = HashMap::new();
             for (index, moved) in called.text.moved.iter().enumerate() {
                 let rule = Rule {
                     place: (module, index),
@@ -124,6 +126,11 @@ impl Moves {
                     from: moved.from.clone(),
                     to: moved.to.clone(),
                 };
+                let source = sources.entry((&moved.to, rule.keeps_key()));
+                if *source.or_insert(&moved.from) != &moved.from {
+                    let message = "another moved block takes another object to the same address";
+                    return Err(moved.span.invalid(message));
+                }
                 moves
                     .add(&called.prefix(), rule)
                     .map_err(|error| error.at(moved.span.clone()))?;

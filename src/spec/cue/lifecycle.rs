@@ -4,6 +4,7 @@ use crate::cue::view::{Path, Shape, View};
 use crate::{NodeDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
+use pravo_model::schema::AttributePathError;
 use pravo_model::{Address, AttributePath, Block, Record, RecordedLifecycle};
 use serde::{Deserialize, Serialize};
 
@@ -90,7 +91,14 @@ impl Lifecycle {
     pub fn ignored(&self, block: &Block) -> Vec<AttributePath> {
         match &self.ignored {
             Ignored::All => block.configurable(),
-            Ignored::Parts(parts) => parts.iter().filter_map(|p| block.locate(p).ok()).collect(),
+            Ignored::Parts(parts) => {
+                // Only HCL may name an attribute that the provider sets. It then keeps its value.
+                let located = parts.iter().filter_map(|part| match block.locate(part) {
+                    Err(AttributePathError::Computed) => Some(part.clone()),
+                    found => found.ok(),
+                });
+                located.collect()
+            }
         }
     }
 }
