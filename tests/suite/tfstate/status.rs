@@ -60,7 +60,7 @@ state graph                                               | 0    0    0    0    
 state import-tfstate                                      | 1    0w   0w!  0w!  1    1    1
 state import-tfstate -prefer=pravo                        | 1    0w   0w   0w   0w   0w   1
 state import-tfstate -prefer=tfstate                      | 1    0w   0w!  0w!  0w!  0w!  1
-state list                                                | 0!   0    0    0    0!   0!   1
+state list                                                | 1    0    0    0    0!   0!   1
 state locks                                               | 0    0    0    0    0!   0!   1
 state log                                                 | 0    0    0    0    0!   0!   1
 state mv terraform_data.db terraform_data.new             | 1    0w!  0w!  0w!  1    1    1
