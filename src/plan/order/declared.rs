@@ -3,8 +3,8 @@
 //! A new `depends_on` tells of a use that was there all along, and that no record has yet. But the
 //! text describes the new objects, so its edges give way to all that is known of the old ones.
 
-use super::steps::{Edge, OrderingReason, Task, end_of, neighbours};
-use super::{Graph, closure, components};
+use super::Graph;
+use super::steps::{Edge, OrderingReason, Task, end_of, nodes_between};
 use std::collections::HashMap;
 
 /// Adds the edges by which an object is destroyed after those that depend on it in the `estate`.
@@ -24,16 +24,11 @@ pub(super) fn add(
     }
 
     // A node or a group in between gets a step that only passes the order on.
-    let is_used = closure(&estate.upstream, step_of.keys().copied());
-    let is_user = closure(&estate.downstream, step_of.keys().copied());
-    let nodes = Vec::from_iter((0..is_used.len()).filter(|it| is_used[*it] && is_user[*it]));
-    let mut count = first_step;
-    for node in &nodes {
-        step_of.entry(*node).or_insert_with(|| {
-            count += 1;
-            count - 1
-        });
-    }
+    let mut nodes = Vec::from_iter(step_of.keys().copied());
+    let between = nodes_between(&nodes, estate);
+    step_of.extend(between.iter().copied().zip(first_step..));
+    nodes.extend(&between);
+    nodes.sort_unstable();
 
     for node in nodes {
         let used = estate.upstream[node].iter();
@@ -43,12 +38,5 @@ pub(super) fn add(
             reason: OrderingReason::Declared,
         }));
     }
-
-    // Only the edges that delay a destroy as a precaution are weaker than the new ones.
-    let stronger = edges.iter().filter(|it| !it.reason.is_precaution());
-    let component_of = components(&neighbours(count, stronger).0);
-    edges.retain(|it| {
-        it.reason != OrderingReason::Declared || component_of[it.first] != component_of[it.then]
-    });
-    count - first_step
+    between.len()
 }

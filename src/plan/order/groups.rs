@@ -84,18 +84,15 @@ impl Barrier {
         before.chain(self.then.iter().map(|then| self.edge(self.pass, *then)))
     }
 
-    /// Returns a direct edge for each pair that would lose its order if the cycle through this
-    /// barrier were cut, although only one of the two is on that cycle.
+    /// Returns a direct edge from each first step that is off the cycle through this barrier to
+    /// each later one that is on it. Those pairs would lose their order when the cycle is cut.
     pub(super) fn bypasses(&self, component_of: &[usize]) -> Vec<Edge> {
         let is_on_cycle = |step: &&usize| component_of[**step] == component_of[self.pass];
-        let (tied, free): (Vec<usize>, Vec<usize>) = self.then.iter().partition(is_on_cycle);
+        let tied = Vec::from_iter(self.then.iter().filter(is_on_cycle));
 
-        let mut edges = Vec::new();
-        for first in &self.first {
-            let others = if is_on_cycle(&first) { &free } else { &tied };
-            edges.extend(others.iter().map(|then| self.edge(*first, *then)));
-        }
-        edges
+        let free = self.first.iter().filter(|it| !is_on_cycle(it));
+        free.flat_map(|first| tied.iter().map(|then| self.edge(*first, **then)))
+            .collect()
     }
 
     fn edge(&self, first: usize, then: usize) -> Edge {

@@ -5,7 +5,8 @@ use super::outages::{self, Outage};
 use super::transitive::through;
 use super::{Edges, Graph, closure, components, declared, renewals, sorted};
 use pravo_model::Address;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
 
 /// The kind of work that an apply does for a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,9 +104,8 @@ impl StepOrder {
     }
 }
 
-/// The reason why one step waits for another. To break a cycle, the reasons listed first are
-/// dropped first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why one step waits for another. In a cycle, the reasons listed first give way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum OrderingReason {
     /// The destroyed object has a successor, which the other one is to use.
     InUse,
@@ -114,8 +114,9 @@ pub(super) enum OrderingReason {
     Care,
     /// The text says that a destroyed object uses another destroyed one.
     Declared,
-    /// An update comes before the destroy of something that it used through other objects, or a
-    /// record keeps an edge for the destroys of its users.
+    /// A record keeps an edge until its users are destroyed, in case that fails.
+    KeepsEdge,
+    /// An update comes before the destroy of something that it used through other objects.
     Distant,
     /// The created object may be the same as the destroyed one, at a new address.
     Same,
@@ -130,13 +131,6 @@ pub(super) enum OrderingReason {
     Group,
     /// The order is required.
     Must,
-}
-
-impl OrderingReason {
-    /// Returns true if the reason only delays a destroy, in case another step fails.
-    pub(super) fn is_precaution(self) -> bool {
-        matches!(self, Self::InUse | Self::Care)
-    }
 }
 
 pub(super) struct Edge {
@@ -184,28 +178,7 @@ pub fn apply_order(
     count += renewals::add(tasks, estate, count, &mut edges);
     count += declared::add(tasks, estate, count, &mut edges);
 
-    // Old and new edges together can form a cycle. Drop the weakest reason first, and only inside
-    // the cycles, so that the rest of the apply keeps its order.
-    for reason in [
-        OrderingReason::InUse,
-        OrderingReason::Care,
-        OrderingReason::Distant,
-        OrderingReason::Same,
-        OrderingReason::Reach,
-        OrderingReason::Leave,
-        OrderingReason::Older,
-        OrderingReason::Group,
-    ] {
-        let (before, after) = neighbours(count, &edges);
-        if sorted(&before, &after).is_some() {
-            break;
-        }
-        let component_of = components(&before);
-        edges.retain(|e| e.reason != reason || component_of[e.first] != component_of[e.then]);
-        for barrier in barriers.iter().filter(|it| it.reason == reason) {
-            edges.extend(barrier.bypasses(&component_of));
-        }
-    }
+    let mut edges = without_cycles(edges, 2 * tasks.len()..count, &barriers);
 
     // A cycle that is left has only required edges.
     let (before, after) = neighbours(count, &edges);
@@ -242,6 +215,39 @@ pub fn apply_order(
     })
 }
 
+/// Returns the edges without the cycles that old and new ones form together. It takes them by their
+/// reasons, the strongest first, and leaves out those that would close a cycle.
+///
+/// `passes` are the steps that only pass an order on. Many steps may wait for one of them, so the
+/// edges into those are taken before the others of their reason.
+fn without_cycles(edges: Vec<Edge>, passes: Range<usize>, barriers: &[Barrier]) -> Vec<Edge> {
+    let (before, after) = neighbours(passes.end, &edges);
+    if sorted(&before, &after).is_some() {
+        return edges;
+    }
+
+    let mut by_strength = BTreeMap::<_, Vec<Edge>>::new();
+    for edge in edges {
+        let strength = (edge.reason, passes.contains(&edge.then));
+        by_strength.entry(strength).or_default().push(edge);
+    }
+
+    let mut kept = Vec::new();
+    for ((reason, leads_to_pass), mut edges) in by_strength.into_iter().rev() {
+        if reason != OrderingReason::Must {
+            let component_of = components(&neighbours(passes.end, kept.iter().chain(&edges)).0);
+            edges.retain(|it| component_of[it.first] != component_of[it.then]);
+
+            let cut = barriers
+                .iter()
+                .filter(|it| it.reason == reason && !leads_to_pass);
+            edges.extend(cut.flat_map(|it| it.bypasses(&component_of)));
+        }
+        kept.append(&mut edges);
+    }
+    kept
+}
+
 /// Returns the step that destroys the old object of a task.
 pub(super) fn end_of(task: usize) -> usize {
     2 * task
@@ -258,14 +264,17 @@ fn between(tasks: &[Task<'_>], estate: &Graph) -> Vec<usize> {
         .iter()
         .filter_map(|task| estate.index(task.address))
         .collect();
-    let mut between = closure(&estate.downstream, indexes.iter().copied());
-    let needed = closure(&estate.upstream, indexes.iter().copied());
-    for index in indexes {
-        between[index] = false;
+    nodes_between(&indexes, estate)
+}
+
+/// Returns the indexes of the other nodes and groups on the paths from one of these to another.
+pub(super) fn nodes_between(ends: &[usize], estate: &Graph) -> Vec<usize> {
+    let mut is_user = closure(&estate.downstream, ends.iter().copied());
+    let is_used = closure(&estate.upstream, ends.iter().copied());
+    for end in ends {
+        is_user[*end] = false;
     }
-    let both = between.iter().zip(&needed).enumerate();
-    both.filter_map(|(index, (below, above))| (*below && *above).then_some(index))
-        .collect()
+    Vec::from_iter((0..is_used.len()).filter(|it| is_user[*it] && is_used[*it]))
 }
 
 fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {

@@ -144,6 +144,46 @@ fn objects_end_in_order_through_those_that_stay() {
 }
 
 #[test]
+fn a_cycle_through_one_object_leaves_the_order_of_the_others() {
+    use StepKind::{Changed, Gone, Renewed};
+    let estate = graph(&[
+        ("old", &[]),
+        ("role", &[]),
+        ("wait", &["old", "role"]),
+        ("app", &["wait"]),
+    ]);
+
+    // `old` has to go before `role` is made, and so can't wait for the update of `app`.
+    let tasks: &[(&str, StepKind, &[&str], &[&str])] = &[
+        ("old", Gone, &[], &[]),
+        ("role", Renewed, &[], &[]),
+        ("app", Changed, &["wait"], &["wait"]),
+    ];
+    let order = order_with(tasks, &[("old", "role")], &estate);
+    assert_eq!(order.unwrap(), "-old +role +app -role");
+}
+
+#[test]
+fn an_edge_that_has_to_give_way_costs_no_other_edge() {
+    use StepKind::{Changed, Gone, Made, Renewed};
+    let estate = graph(&[
+        ("net", &[]),
+        ("role", &["net"]),
+        ("wait", &["role"]),
+        ("app", &["wait"]),
+    ]);
+
+    // The record of `net` can't keep its edge until `role` is destroyed, as the new one needs it.
+    let tasks: &[(&str, StepKind, &[&str], &[&str])] = &[
+        ("old", Gone, &[], &[]),
+        ("net", Made, &[], &["old"]),
+        ("role", Renewed, &["net"], &["net"]),
+        ("app", Changed, &["wait"], &["wait"]),
+    ];
+    assert_eq!(order(tasks, &estate).unwrap(), "+net +role +app -role -old");
+}
+
+#[test]
 fn objects_end_against_the_declared_edges_unless_the_records_say_otherwise() {
     use StepKind::{Gone, Replaced};
     let estate = graph(&[("role", &[]), ("wait", &["role"]), ("app", &["wait"])]);

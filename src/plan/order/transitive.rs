@@ -83,7 +83,7 @@ pub(super) fn through(
 
         // If a destroy fails, the next apply needs the edge that this record is about to lose.
         if let Some(task) = task_of.get(&node).filter(|it| tasks[**it].drops_an_edge()) {
-            add_edge(ended, make_of(*task), OrderingReason::Distant);
+            add_edge(ended, make_of(*task), OrderingReason::KeepsEdge);
         }
     }
 
