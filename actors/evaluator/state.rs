@@ -201,6 +201,8 @@ struct NodeEvalState {
     applied_at: Option<Time>,
     /// True if its values have been filled into the specification.
     filled: bool,
+    /// True if the values that were last filled in have no unknown part.
+    is_filled_with_known: bool,
 
     /// True if the values of all its dependencies have been filled in.
     above: bool,
@@ -418,6 +420,7 @@ impl EvalState {
             self.learn(index, object);
         }
         self.nodes[index].published = published;
+        self.nodes[index].is_filled_with_known = false;
         self.nodes[index].value_digest.take();
         for group in self.graph.graph.groups_around(index) {
             self.groups.remove(group);
@@ -511,17 +514,19 @@ impl EvalState {
         }
         if let Some(object) = self.value(index)? {
             let object = self.for_readers(index, object)?;
-            let node = &self.graph.nodes[index];
-            let schema = &node.typed.schema;
-            let filled = self
-                .spec
-                .language()?
-                .fill(&node.decl.address, schema, &object);
-            self.redact_errors(filled)?;
+            self.fill_with(index, &object)?;
             self.note_answer(index, &object);
         }
         self.nodes[index].filled = true;
         Ok(())
+    }
+
+    fn fill_with(&mut self, index: usize, object: &Data) -> Result<(), SpecErrors> {
+        self.nodes[index].is_filled_with_known = object.is_wholly_known();
+        let node = &self.graph.nodes[index];
+        let language = self.spec.language()?;
+        let filled = language.fill(&node.decl.address, &node.typed.schema, object);
+        self.redact_errors(filled)
     }
 
     /// Returns the object with unknown values wherever an ignored part of its configuration waits
@@ -569,6 +574,39 @@ impl EvalState {
             .filter_map(|a| self.graph.index(a))
             .collect();
         self.fill(&indexes)
+    }
+
+    /// Evaluates something with the recorded values of these nodes and their dependencies, in place
+    /// of the planned ones.
+    fn with_recorded_values<T>(
+        &mut self,
+        addresses: &[Address],
+        evaluate: impl FnOnce(&mut Self) -> Result<T, SpecErrors>,
+    ) -> Result<T, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let is_needed = graph
+            .graph
+            .needed(addresses.iter().filter_map(|it| graph.index(it)));
+        let mut indexes = Vec::from_iter((0..is_needed.len()).filter(|it| is_needed[*it]));
+        indexes.sort_by_key(|index| self.ranks[*index]);
+
+        for &index in &indexes {
+            if let Some(object) = self.recorded(index)? {
+                self.fill_with(index, &object)?;
+                self.nodes[index].filled = false;
+            }
+        }
+        let result = evaluate(self);
+        self.fill(&indexes)?;
+        result
+    }
+
+    /// Returns true if the values that the specification has of a node are wholly known.
+    fn is_known(&self, address: &Address) -> bool {
+        self.graph.index(address).is_some_and(|index| {
+            let node = &self.nodes[index];
+            node.is_filled_with_known && !node.is_held()
+        })
     }
 
     /// Returns the configuration of a node.

@@ -85,13 +85,23 @@ impl EvalState {
             EphemeralKind::Call(_, typed, _) => (typed, None),
         };
         self.fill_addresses(&ephemeral.decl.dependencies)?;
-        let config = self
-            .spec
-            .language()?
-            .evaluate_config(ephemeral.address(), &typed.schema);
-        let config = self.redact_errors(config)?;
+        let evaluate = |state: &mut Self| {
+            let language = state.spec.language()?;
+            let config = language.evaluate_config(ephemeral.address(), &typed.schema);
+            state.redact_errors(config)
+        };
+        let mut config = evaluate(self)?;
+        if for_delete && !config.is_wholly_known() {
+            // The object still lies where the records say, so that is where to log in.
+            config = self.with_recorded_values(&ephemeral.decl.dependencies, evaluate)?;
+        }
         self.note_ephemeral_config(ephemeral.address(), &typed.block, &config)?;
-        let provider = key.map(|key| self.provider(key)).transpose()?;
+
+        let provider = match key {
+            Some(key) if for_delete => Some(self.provider_of_recorded(key)?),
+            Some(key) => Some(self.provider(key)?),
+            None => None,
+        };
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
         let pending = self.pending_before_opening(index);
         // A provider needs its credentials to plan at all, so they wait only for objects that do

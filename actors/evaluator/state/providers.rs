@@ -107,26 +107,7 @@ impl EvalState {
         }
         let graph = Arc::clone(&self.graph);
         let instance = &graph.instances[key];
-        let above = graph
-            .graph
-            .needed(instance.dependencies.iter().filter_map(|a| graph.index(a)));
-        let mut indexes: Vec<usize> = (0..above.len()).filter(|index| above[*index]).collect();
-        indexes.sort_by_key(|index| self.ranks[*index]);
-        for index in &indexes {
-            if let Some(object) = self.recorded(*index)? {
-                let node = &graph.nodes[*index];
-                let schema = &node.typed.schema;
-                let filled = self
-                    .spec
-                    .language()?
-                    .fill(&node.decl.address, schema, &object);
-                self.redact_errors(filled)?;
-                self.nodes[*index].filled = false;
-            }
-        }
-        let recorded = self.configured(instance);
-        self.fill(&indexes)?;
-        recorded
+        self.with_recorded_values(&instance.dependencies, |state| state.configured(instance))
     }
 
     /// Returns a provider instance, configured with the values that are filled in now.
@@ -140,8 +121,8 @@ impl EvalState {
         let is_unknown = !config.is_wholly_known();
         let lacks_ephemeral = is_unknown && self.lacks(EphemeralReader::Instance(key));
         let is_never_known = is_unknown
-            && !lacks_ephemeral
-            && instance.dependencies.is_empty()
+            && !self.lacks_value(EphemeralReader::Instance(key))
+            && instance.dependencies.iter().all(|it| self.is_known(it))
             && !self.has_planned_outputs();
 
         let summary = if is_never_known {

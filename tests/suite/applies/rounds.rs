@@ -226,6 +226,40 @@ fn a_later_round_gets_the_leased_value_that_an_earlier_one_has_sent() {
 }
 
 #[test]
+fn what_lies_in_a_replaced_cluster_is_destroyed_with_a_login_to_the_old_one() {
+    let text = |cluster: &str, rest: &str| {
+        format!(
+            r#"resource "test_thing" "cluster" {{ name = "{cluster}" }}
+            ephemeral "test_lookup" "login" {{ name = test_thing.cluster.id }}
+            provider "test" {{; alias = "in"; token = ephemeral.test_lookup.login.answer; }}
+            {rest}"#
+        )
+    };
+    let app = r#"resource "test_thing" "app" {; provider = test.in; name = "old"; }"#;
+
+    for (rest, added) in [("", 1), (&*app.replace("old", "new"), 2)] {
+        let estate = folder(&text("one", app));
+        estate.ends(0, APPLY);
+        write(&estate, &text("two", rest));
+        let counts = format!("Resources: {added} added, 0 changed, 2 destroyed");
+        has(&estate.ends(0, APPLY), &counts);
+    }
+}
+
+#[test]
+fn a_provider_that_reads_the_time_and_a_resource_waits_for_no_round() {
+    let estate = folder(
+        r#"resource "test_thing" "cluster" { name = "cluster" }
+        provider "test" {; alias = "in"; token = "${test_thing.cluster.id} ${timestamp()}"; }
+        resource "test_thing" "app" {; provider = test.in; name = "app"; }"#,
+    );
+    estate.ends(0, APPLY);
+
+    has(&estate.ends(0, "plan -detailed-exitcode"), "No changes");
+    has(&estate.ends(0, "destroy -auto-approve"), "2 destroyed");
+}
+
+#[test]
 fn a_terminal_asks_for_each_round() {
     for text in [OPERATOR, UNKNOWN_COUNT] {
         let (code, printed) = in_terminal(&folder(text), "yes\nyes\n");
