@@ -64,8 +64,8 @@ impl Failure {
 
     /// Describes a request without an answer. `ca_variable` names the variable for private
     /// certificates.
-    pub(crate) fn unreachable(error: &dyn Error, ca_variable: &str) -> Self {
-        let mut text = causes(error).last().unwrap_or_default();
+    pub(crate) fn unreachable(error: &(dyn Error + 'static), ca_variable: &str) -> Self {
+        let mut text = causes(error).last().unwrap_or(error).to_string();
         if text.contains("UnknownIssuer") {
             text.push_str("; if a private CA signed it, name its certificate in ");
             text.push_str(ca_variable);
@@ -109,8 +109,10 @@ pub(crate) fn describe(server: &str, status: u16, code: &str, message: &str) -> 
     text.replace(char::is_control, " ")
 }
 
-pub(crate) fn causes(error: &dyn Error) -> impl Iterator<Item = String> {
-    std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string)
+pub(crate) fn causes<'a>(
+    error: &'a (dyn Error + 'static),
+) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |&error| error.source())
 }
 
 /// Gives a transfer 30 seconds, and one more for each 50 kB.

@@ -148,23 +148,15 @@ impl Module {
     ) -> impl Iterator<Item = (&Import, &Segment<Expression>)> {
         self.imports
             .iter()
-            .filter_map(|import| match &import.to[..] {
-                [target]
-                    if is_identifier(&target.kind)
-                        && !target.is_module()
-                        && self.names.get(&target.block()).is_none() =>
-                {
-                    Some((import, target))
-                }
-                _ => None,
-            })
+            .filter_map(|import| Some((import, import.own_target()?)))
+            .filter(|(_, target)| self.names.get(&target.block()).is_none())
     }
 
     /// Adds an empty resource block for each import that has none.
     pub(crate) fn declare_import_targets(&mut self) -> Result<()> {
         let mut placeholders = Vec::new();
         for (import, target) in self.undeclared_imports() {
-            if target.key.is_some() || import.for_each.is_some() {
+            if !import.can_generate_block() {
                 let error = import
                     .span
                     .invalid("no configuration is generated for count or for_each");

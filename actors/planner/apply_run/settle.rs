@@ -63,6 +63,9 @@ async fn rewrite(
     stored: &Records,
     next: impl Fn(&Record) -> Option<Record>,
 ) -> Result<(), RunError> {
+    if stored.is_empty() {
+        return Ok(());
+    }
     let txn = TransactionId::make(context.nodes.clock.as_ref());
     let transaction = context.transaction(&txn, TransactionKind::Apply).start();
 

@@ -61,7 +61,8 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
             return Self::of_s3_answer(answer, region);
         }
 
-        match causes(&error).find(|cause| cause.starts_with(NO_CREDENTIALS)) {
+        let mut texts = causes(&error).map(ToString::to_string);
+        match texts.find(|text| text.starts_with(NO_CREDENTIALS)) {
             Some(text) if text.ends_with(TRY_LATER) || text.ends_with(CHECK_TOKEN) => Self {
                 cause: Cause::LoginDown,
                 text,

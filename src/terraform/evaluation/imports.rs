@@ -10,6 +10,7 @@ use crate::module::names::Item;
 use crate::module::statement::{Import, Segment, instance_key};
 use crate::moves::record_address;
 use crate::program::graph::Symbol;
+use crate::syntax::{Expression, is_identifier};
 use crate::value::{Entries, Value};
 use pravo_model::terraform::spelling;
 use pravo_model::{Address, Data, Diagnostic, Mode, Step, Type};
@@ -223,8 +224,15 @@ impl Evaluation {
 impl Import {
     /// Returns true if `-generate-config-out` can write the block that it imports to.
     pub(crate) fn can_generate_block(&self) -> bool {
-        let is_plain = |it: &Segment<_>| it.key.is_none() && !it.is_module();
-        self.for_each.is_none() && matches!(&self.to[..], [target] if is_plain(target))
+        self.for_each.is_none() && self.own_target().is_some_and(|it| it.key.is_none())
+    }
+
+    /// Returns its target, if that is a resource of its own module.
+    pub(crate) fn own_target(&self) -> Option<&Segment<Expression>> {
+        match &self.to[..] {
+            [target] if is_identifier(&target.kind) && !target.is_module() => Some(target),
+            _ => None,
+        }
     }
 
     /// Returns the address of one of its targets in Terraform's spelling.

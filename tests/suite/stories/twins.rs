@@ -3,7 +3,7 @@
 //! They have to agree, except where the specification demands something else of CUE.
 
 use super::play::{Outcome, play};
-use super::script::{Block, Command, Edit, Language, Step, Story, Via};
+use super::script::{Command, Edge, Edit, Language, Step, Story, Via};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -56,10 +56,12 @@ const ALLOWED: &[Allowed] = &[
         "pravo reads a data source during the plan when none of the resources it depends on has a \
          pending change",
         |it| {
-            let replaces_more = !it.cue.losers.is_subset(&it.folder.losers);
+            let readers = it.readers_of_data_sources();
+            let more = &it.cue.losers - &it.folder.losers;
             it.folder.has_succeeded
-                && (replaces_more || !it.cue.has_succeeded)
-                && it.has_edge(Via::DataSource)
+                && (!more.is_empty() || !it.cue.has_succeeded)
+                && !readers.is_empty()
+                && more.is_subset(&readers)
         },
     ),
 ];
@@ -71,7 +73,7 @@ const OPEN_BUGS: &[Allowed] = &[(
         let branches = it.steps.iter().filter(|it| it.command.is_on_branch());
         it.command().is_some_and(Command::is_on_branch)
             && branches.count() > 1
-            && it.has_edge(Via::DataSource)
+            && !it.readers_of_data_sources().is_empty()
             && it.cue.losers.is_subset(&it.folder.losers)
     },
 )];
@@ -90,14 +92,34 @@ impl Difference<'_> {
         self.steps.iter().flat_map(|it| &it.edits)
     }
 
-    fn has_edge(&self, via: Via) -> bool {
-        let has = |block: &Block| block.edges.iter().any(|it| it.via == via);
-        let is_added = |edit: &Edit| match edit {
-            Edit::Add(block) => has(block),
-            Edit::AddEdge(_, edge) => edge.via == via,
-            _ => false,
-        };
-        self.story.blocks.iter().any(has) || self.edits().any(is_added)
+    /// Returns each edge that the story has had so far, with the number of its block.
+    fn edges(&self) -> Vec<(usize, &Edge)> {
+        let mut blocks = Vec::from_iter(&self.story.blocks);
+        let mut edges = Vec::new();
+        for edit in self.edits() {
+            match edit {
+                Edit::Add(block) => blocks.push(block),
+                Edit::AddEdge(block, edge) => edges.push((*block, edge)),
+                _ => {}
+            }
+        }
+
+        for (number, block) in (1..).zip(blocks) {
+            edges.extend(block.edges.iter().map(|edge| (number, edge)));
+        }
+        edges
+    }
+
+    /// Returns the blocks that read a data source, with all that depend on those.
+    fn readers_of_data_sources(&self) -> BTreeSet<usize> {
+        let edges = self.edges();
+        let mut readers = BTreeSet::new();
+        while let Some((block, _)) = edges.iter().find(|(block, edge)| {
+            !readers.contains(block) && (edge.via == Via::DataSource || readers.contains(&edge.to))
+        }) {
+            readers.insert(*block);
+        }
+        readers
     }
 
     fn describe(&self) -> String {

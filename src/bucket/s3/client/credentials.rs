@@ -3,7 +3,7 @@
 use super::account::AccountGuard;
 use super::profiles::{Profiles, variable};
 use super::role::{AssumedRole, BareStatus, WebToken, token_service};
-use crate::failure::{Answer, Api, TRY_LATER};
+use crate::failure::{Answer, Api, TRY_LATER, causes};
 use crate::lock;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
@@ -20,7 +20,6 @@ use aws_sdk_s3::error::{ConnectorError, ErrorMetadata};
 use aws_sdk_sts::operation::assume_role_with_web_identity::AssumeRoleWithWebIdentityError;
 use pravo_model::BucketLocation;
 use pravo_model::meta::AssumeRole;
-use std::error::Error;
 use std::sync::Mutex;
 
 /// The prefix of every message about missing credentials.
@@ -174,7 +173,7 @@ struct Explained {
 
 impl Explained {
     fn explain(&self, error: &CredentialsError) -> String {
-        let causes: Vec<String> = causes_of(error).map(ToString::to_string).collect();
+        let causes: Vec<String> = causes(error).map(ToString::to_string).collect();
         // The credentials with which a role is assumed may be missing.
         if let Some(whole) = causes.iter().find(|text| text.starts_with(NO_CREDENTIALS)) {
             return whole.clone();
@@ -217,7 +216,7 @@ fn is_outage(error: &CredentialsError) -> bool {
         return false;
     }
     code_of(error).is_some_and(|it| is_passing(400, it))
-        || causes_of(error).any(|cause| {
+        || causes(error).any(|cause| {
             let bare = cause.downcast_ref::<BareStatus>();
             cause.is::<ConnectorError>() || bare.is_some_and(|it| is_passing(it.0, ""))
         })
@@ -225,17 +224,13 @@ fn is_outage(error: &CredentialsError) -> bool {
 
 /// Returns the code with which a service has refused a login.
 fn code_of(error: &CredentialsError) -> Option<&str> {
-    causes_of(error).find_map(|cause| {
+    causes(error).find_map(|cause| {
         // An error that the SDK has a type for does not name its metadata as a cause.
         match cause.downcast_ref::<AssumeRoleWithWebIdentityError>() {
             Some(typed) => typed.meta().code(),
             None => cause.downcast_ref::<ErrorMetadata>()?.code(),
         }
     })
-}
-
-fn causes_of(error: &CredentialsError) -> impl Iterator<Item = &(dyn Error + 'static)> {
-    std::iter::successors(Some(error as &dyn Error), |&error| error.source())
 }
 
 impl ProvideCredentials for Explained {

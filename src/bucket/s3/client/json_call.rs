@@ -108,7 +108,8 @@ impl Setup {
         call: &JsonCall,
     ) -> Result<Value, Failure> {
         let request = self.signed(location, call).await;
-        let unreachable = |error: &dyn Error| Failure::unreachable(error, "AWS_CA_BUNDLE");
+        let unreachable =
+            |error: &(dyn Error + 'static)| Failure::unreachable(error, "AWS_CA_BUNDLE");
         let request = request.map_err(|error| unreachable(&*error))?;
 
         let response = in_time(0, connections.connector(None).call(request)).await?;
