@@ -195,14 +195,12 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep], rule: IgnoreRule) {
     }
 }
 
-/// Returns true if a path ends in a quoted key of an object. OpenTofu then ignores that whole
-/// object.
+/// Returns true if the last step of a path, and no other, is a quoted key of an object. OpenTofu
+/// then ignores that whole object.
 fn ends_in_key_of_object(kind: &Type, path: &[PathStep]) -> bool {
     let inner = match (kind, path) {
         (Type::Object(..), [PathStep::Key(_)]) => return true,
-        (Type::Object(kinds, _), [PathStep::Attribute(name) | PathStep::Key(name), ..]) => {
-            kinds.get(name)
-        }
+        (Type::Object(kinds, _), [PathStep::Attribute(name), ..]) => kinds.get(name),
         (Type::Tuple(kinds), [PathStep::Index(index), ..]) => kinds.get(*index),
         (Type::List(element) | Type::Map(element), [_, ..]) => Some(&**element),
         _ => None,

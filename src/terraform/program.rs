@@ -303,14 +303,13 @@ fn ignored_part(
     let why = match schema.locate(path) {
         Err(why @ (AttributePathError::Missing | AttributePathError::InSet)) => why,
         Ok(located) => {
-            return Ok(Some(match (&path.0[..], located.0.last()) {
-                ([object @ .., PathStep::Key(_)], Some(PathStep::Attribute(_)))
-                    if !object.is_empty() =>
-                {
-                    AttributePath(object.to_vec())
-                }
-                _ => path.clone(),
-            }));
+            let is_key_of_object =
+                |steps| matches!(steps, (&PathStep::Key(_), &PathStep::Attribute(_)));
+            let first = path.0.iter().zip(&located.0).position(is_key_of_object);
+            let end = first.filter(|at| *at > 0 && at + 1 == path.0.len());
+            return Ok(Some(AttributePath(
+                path.0[..end.unwrap_or(path.0.len())].to_vec(),
+            )));
         }
         Err(_) => return Ok(Some(path.clone())),
     };

@@ -53,6 +53,21 @@ impl EvalState {
         indexes.any(|index| self.ephemerals[*index] != EphemeralStatus::Available)
     }
 
+    /// Returns true if the reader needs an ephemeral value that this plan or a later one may still
+    /// get. No plan gets one whose arguments come from a function such as `timestamp`.
+    pub(super) fn awaits_value(&self, reader: EphemeralReader<'_>) -> bool {
+        let is_awaited = |index: &usize| match self.ephemerals[*index] {
+            EphemeralStatus::NotRequested => true,
+            EphemeralStatus::Deferred => {
+                let dependencies = &self.graph.ephemerals.list[*index].decl.dependencies;
+                !dependencies.iter().all(|it| self.is_known(it))
+                    || !self.pending_before_opening(*index).is_empty()
+            }
+            EphemeralStatus::Available => false,
+        };
+        self.graph.ephemerals.of(reader).iter().any(is_awaited)
+    }
+
     /// Returns true if the reader needs a function that has not been called yet.
     pub(super) fn lacks_call(&self, reader: EphemeralReader<'_>) -> bool {
         let ephemerals = &self.graph.ephemerals;

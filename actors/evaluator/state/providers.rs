@@ -121,7 +121,7 @@ impl EvalState {
         let is_unknown = !config.is_wholly_known();
         let lacks_ephemeral = is_unknown && self.lacks(EphemeralReader::Instance(key));
         let is_never_known = is_unknown
-            && !self.lacks_value(EphemeralReader::Instance(key))
+            && !self.awaits_value(EphemeralReader::Instance(key))
             && instance.dependencies.iter().all(|it| self.is_known(it))
             && !self.has_planned_outputs();
 

@@ -9,7 +9,7 @@ use crate::planner::gate::DestroyGate;
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Record, Step};
+use pravo_model::{Address, Record};
 use pravo_plan::saved::{Selection, closure, reversed};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -115,7 +115,7 @@ impl Selector<'_> {
             let names =
                 BTreeMap::from_iter(names.filter_map(|it| Some((it, spelling.instance(it)?))));
             loop {
-                let siblings = siblings_of_used(&kept, named, &names);
+                let siblings = siblings_of_used(&kept, &needed_by, &names);
                 if siblings.is_subset(&kept) {
                     break;
                 }
@@ -261,28 +261,27 @@ impl Selector<'_> {
     }
 }
 
-/// Returns all instances of the blocks that are `kept` only for the `named` objects. In a module
-/// that has one of those objects, only that instance of the module counts.
+/// Returns all instances of the blocks that the `kept` objects use. If both blocks are in one
+/// module, only that instance of the module counts.
 fn siblings_of_used<'a>(
     kept: &BTreeSet<&Address>,
-    named: &BTreeSet<&Address>,
+    used_by: &BTreeMap<Address, Vec<Address>>,
     names: &BTreeMap<&'a Address, InstanceName>,
 ) -> BTreeSet<&'a Address> {
-    fn paths(name: &InstanceName) -> impl Iterator<Item = &[(String, Option<Step>)]> {
-        (0..=name.modules.len()).map(|depth| &name.modules[..depth])
+    let mut blocks = BTreeSet::new();
+    for user in kept {
+        let modules = names.get(user).map(|it| &it.modules);
+        let used = used_by.get(*user).into_iter().flatten();
+        for name in used.filter_map(|it| names.get(it)) {
+            blocks.insert((name.block(), modules.filter(|it| **it == name.modules)));
+        }
     }
 
-    let of_named = named.iter().filter_map(|it| names.get(it));
-    let shared = BTreeSet::from_iter(of_named.flat_map(paths));
-    let used = kept.difference(named).filter_map(|it| names.get(it));
-    let blocks = BTreeSet::from_iter(used.filter_map(|name| {
-        let path = paths(name).take_while(|it| shared.contains(it)).last()?;
-        Some((name.block(), path))
-    }));
-
     let siblings = names.iter().filter(|(_, name)| {
-        let block = name.block();
-        paths(name).any(|path| blocks.contains(&(block.clone(), path)))
+        let scopes = [None, Some(&name.modules)];
+        scopes
+            .iter()
+            .any(|it| blocks.contains(&(name.block(), *it)))
     });
     siblings.map(|(address, _)| *address).collect()
 }

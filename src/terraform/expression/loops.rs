@@ -16,10 +16,17 @@ pub(super) struct Influence {
     pub(super) is_unknown: bool,
 }
 
+/// Returns true if a value is unknown, or is a set with an element that may yet equal another. A
+/// set of objects with unknown attributes is known, as the usual validation of a certificate needs.
+fn is_unknown_to_loops(value: &Value) -> bool {
+    let items = value.items();
+    value.has_unknown_shape() && items.is_none_or(|all| all.iter().any(Value::is_unknown))
+}
+
 impl Influence {
     pub(super) fn add(&mut self, value: &Value) {
         self.marks = self.marks.union(value.marks());
-        self.is_unknown |= value.is_unknown();
+        self.is_unknown |= is_unknown_to_loops(value);
     }
 
     pub(super) fn join(&mut self, other: Self) {
@@ -192,7 +199,7 @@ impl<'a> Evaluator<'a> {
                     }
                 };
                 let element = sample.kind();
-                if base.is_unknown() {
+                if is_unknown_to_loops(&base) {
                     Value::unknown(types::list(element)).not_null()
                 } else if items.iter().all(|item| item.kind() == element) {
                     Value::list(element, items)

@@ -248,15 +248,24 @@ fn what_lies_in_a_replaced_cluster_is_destroyed_with_a_login_to_the_old_one() {
 
 #[test]
 fn a_provider_that_reads_the_time_and_a_resource_waits_for_no_round() {
-    let estate = folder(
-        r#"resource "test_thing" "cluster" { name = "cluster" }
-        provider "test" {; alias = "in"; token = "${test_thing.cluster.id} ${timestamp()}"; }
-        resource "test_thing" "app" {; provider = test.in; name = "app"; }"#,
-    );
-    estate.ends(0, APPLY);
+    let session = r#""${test_thing.cluster.id} ${timestamp()}""#;
+    let login = format!(r#"ephemeral "test_lookup" "login" {{ name = {session} }}"#);
 
-    has(&estate.ends(0, "plan -detailed-exitcode"), "No changes");
-    has(&estate.ends(0, "destroy -auto-approve"), "2 destroyed");
+    for (token, rest) in [
+        (session, ""),
+        ("ephemeral.test_lookup.login.answer", &login),
+    ] {
+        let estate = folder(&format!(
+            r#"resource "test_thing" "cluster" {{ name = "cluster" }}
+            provider "test" {{; alias = "in"; token = {token}; }}
+            resource "test_thing" "app" {{; provider = test.in; name = "app"; }}
+            {rest}"#
+        ));
+        estate.ends(0, APPLY);
+
+        has(&estate.ends(0, "plan -detailed-exitcode"), "No changes");
+        has(&estate.ends(0, "destroy -auto-approve"), "2 destroyed");
+    }
 }
 
 #[test]
