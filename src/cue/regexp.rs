@@ -1,15 +1,28 @@
 //! Regular expressions in the syntax of RE2 as Go reads it.
 
+mod automata;
 mod parse;
 mod tokens;
 
-use regex_automata::meta::{Config, Regex};
+use automata::Automata;
+use regex_automata::meta::Regex;
 use regex_automata::util::captures::Captures;
+use rustc_hash::FxHashMap;
 use std::fmt;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
-/// Memory a compiled expression may take, in bytes.
-const SIZE_LIMIT: usize = 256 << 20;
+/// The number of expressions that the process keeps for their next use.
+const MAX_KEPT: usize = 1024;
+
+/// The expressions that were used last. Validations call one for each of their values.
+static KEPT: LazyLock<Mutex<Kept>> = LazyLock::new(Mutex::default);
+
+#[derive(Default)]
+struct Kept {
+    by_source: FxHashMap<String, Regexp>,
+    /// The sum of their weights.
+    weight: usize,
+}
 
 /// The reason why a regular expression is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,35 +54,35 @@ pub(crate) const TOO_LARGE: &str = "expression too large";
 /// A compiled regular expression. Matching prefers the leftmost, then the first alternative.
 #[derive(Clone, Debug)]
 pub struct Regexp {
-    regex: Regex,
+    automata: Arc<Automata>,
     /// Names of the groups, the whole match first; groups without name have an empty one.
-    names: Vec<String>,
+    names: Arc<[String]>,
 }
 
 impl Regexp {
     /// Compiles an expression. Fails if it is invalid or too large.
     pub fn new(source: &str) -> Result<Self, RegexpError> {
+        let kept = || KEPT.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = kept().by_source.get(source) {
+            return Ok(known.clone());
+        }
+
         let error = |what| RegexpError {
             what,
             fragment: source.to_owned(),
         };
         let (hir, names) = parse::parse(source).map_err(error)?;
-
-        let regex = Regex::builder()
-            .configure(
-                Config::new()
-                    .utf8_empty(true)
-                    .nfa_size_limit(Some(SIZE_LIMIT))
-                    .onepass_size_limit(Some(1 << 20)),
-            )
-            .build_from_hir(&hir)
-            .map_err(|_| error(TOO_LARGE))?;
-        Ok(Self { regex, names })
+        let regexp = Self {
+            automata: Arc::new(Automata::new(hir).ok_or_else(|| error(TOO_LARGE))?),
+            names: names.into(),
+        };
+        kept().add(source, &regexp);
+        Ok(regexp)
     }
 
     /// Returns true if it matches somewhere.
     pub fn is_match(&self, text: &[u8]) -> bool {
-        self.regex.is_match(text)
+        self.automata.for_text(text).is_match(text)
     }
 
     /// Names of all groups, the whole match (unnamed) first.
@@ -80,7 +93,8 @@ impl Regexp {
     /// Returns the first `limit` matches, each with the ranges of its groups; a group that took no
     /// part has none.
     pub fn matches(&self, text: &str, limit: usize) -> Vec<Vec<Option<(usize, usize)>>> {
-        self.regex
+        self.automata
+            .for_text(text.as_bytes())
             .captures_iter(text)
             .take(limit)
             .map(|captures| groups(&captures))
@@ -145,6 +159,18 @@ impl Regexp {
         }
         out.push_str(&text[end..]);
         out
+    }
+}
+
+impl Kept {
+    /// Keeps an expression. If that takes too much memory, it drops all the others.
+    fn add(&mut self, source: &str, regexp: &Regexp) {
+        let weight = regexp.automata.weight;
+        if self.by_source.len() == MAX_KEPT || self.weight + weight > automata::MAX_WEIGHT {
+            *self = Self::default();
+        }
+        self.weight += weight;
+        self.by_source.insert(source.to_owned(), regexp.clone());
     }
 }
 

@@ -38,6 +38,17 @@ proptest! {
     }
 
     #[test]
+    fn a_match_does_not_depend_on_the_characters_after_it(
+        pattern in r"(\(\\pL\)|\(é\)|\[\^a \]|\[é-中\]|\(\[\^ \]\|a\)|a)([?*+]|\{0,3\})?(\\PL)?",
+        text in "[aé中1 ]{0,6}",
+    ) {
+        // The two spaces end each match, and the emoji needs the automaton with full classes.
+        let re = Regexp::new(&format!("^(?:{pattern})")).expect("the pattern is valid");
+        let [short, long] = ["", "😀"].map(|end| re.matches(&format!("{text}  {end}"), 1));
+        prop_assert_eq!(short, long);
+    }
+
+    #[test]
     fn no_expression_panics(pattern in r"[a-c\[\](){}?*+|^$\\.\-:pPxLQE0-9,=!<>_]{0,16}") {
         if let Ok(re) = Regexp::new(&pattern) {
             re.matches("abcab 01-é", 5);
