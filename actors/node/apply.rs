@@ -34,6 +34,7 @@ use crate::run::{ErrorKind, RunError};
 use actix::Addr;
 use actix::MailboxError;
 use pravo_model::{Address, Data, Diagnostic, Record, Time};
+use pravo_plan::known_types::exists_only_in_state;
 use pravo_plan::order::Outage;
 use pravo_plan::{Action, Triggers};
 use pravo_store::Versioned;
@@ -241,8 +242,11 @@ impl Run<'_> {
     }
 
     /// Marks the lock before an object is created.
-    async fn note_create(&self) -> Result<(), StepFailure> {
-        if self.work.target.change.action == Action::Update {
+    async fn note_create(&self, node: &GraphNode) -> Result<(), StepFailure> {
+        let resource_type = &node.decl.resource_type;
+        if self.work.target.change.action == Action::Update
+            || exists_only_in_state(&resource_type.source, &resource_type.type_name)
+        {
             return Ok(());
         }
         self.still_held(self.lock()?.send(NoteCreate).await)

@@ -90,6 +90,12 @@ pub fn expires(type_name: &str) -> bool {
     EXPIRING.contains(&type_name) || EXPIRING_ENDINGS.iter().any(|it| type_name.ends_with(it))
 }
 
+/// Returns true for a type whose objects exist only in the state, so that a create leaves nothing
+/// behind if it is cut off.
+pub fn exists_only_in_state(source: &str, type_name: &str) -> bool {
+    source == pravo_model::mock::BUILT_IN && type_name == "terraform_data"
+}
+
 /// Returns true for a type that reads or writes the disk of this machine.
 pub fn uses_disk(type_name: &str) -> bool {
     ON_DISK.iter().any(|(name, _)| *name == type_name)

@@ -276,7 +276,7 @@ impl Run<'_> {
             identity: provider_plan.identity,
         };
 
-        self.note_create().await?;
+        self.note_create(node).await?;
         let answer = match self.call(client, &request, operation).await {
             Ok(answer) => answer,
             Err(problem) => {

@@ -1,6 +1,6 @@
 //! The blocking file operations of the directory backend.
 
-use super::swap::{self, SwapFile, is_leftover};
+use super::swap::{self, Purpose, SwapFile, is_leftover};
 use super::sync::{self, Directories};
 use super::{IndexOptions, git, index, lock, owner};
 use crate::{Durability, Error, META, Object, Version, WriteOutcome};
@@ -181,7 +181,7 @@ impl Root {
             swap.name(put.over.is_some())
         };
         let done = match &put.over {
-            Some(version) => self.if_match(&put.key, version, write)?,
+            Some(version) => self.if_match(&put.key, version, Purpose::Write, write)?,
             None => self.if_absent(&put.key, write)?,
         };
         if done && put.over.is_none() && put.key == META {
@@ -208,14 +208,16 @@ impl Root {
             return Ok(false);
         }
         let done = self.make_directory(&target);
-        let done = done.and_then(|()| swap::under(self, target, work));
+        let done = done.and_then(|()| swap::under(self, target, Purpose::Write, work));
         done.map_err(|error| self.unwritten(key, error))
     }
 
     /// Deletes an object if it has this version. Returns true if it was deleted.
     pub(super) fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         let target = self.path_of(key);
-        let done = self.if_match(key, version, |swap| swap.unlink().map(|()| true))?;
+        let done = self.if_match(key, version, Purpose::Delete, |swap| {
+            swap.unlink().map(|()| true)
+        })?;
         // A lock that comes back after a power cut is stale: its process is gone.
         if done && !key.starts_with("locks/") {
             self.sync_directory(&target)
@@ -229,9 +231,10 @@ impl Root {
         &self,
         key: &str,
         version: &Version,
+        purpose: Purpose,
         work: impl FnOnce(&mut SwapFile<'_>) -> io::Result<bool>,
     ) -> Result<bool, Error> {
-        let done = swap::under(self, self.path_of(key), |swap| {
+        let done = swap::under(self, self.path_of(key), purpose, |swap| {
             Ok(swap.finds(version)? && work(swap)?)
         });
         match done {

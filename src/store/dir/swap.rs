@@ -27,6 +27,15 @@ pub(super) struct SwapFile<'a> {
     is_renamed: bool,
 }
 
+/// The purpose for which a swap file is held.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Write,
+    /// The file gets no content, so a hard link to the target will do. That costs far less than a
+    /// new file, and an apply deletes a lock for each resource.
+    Delete,
+}
+
 /// Runs `work` while holding `TARGET.swap`. The file lock ends with its process, so a killed writer
 /// blocks nobody, and a suspended one can't wake up and write after another.
 ///
@@ -36,13 +45,18 @@ pub(super) struct SwapFile<'a> {
 pub(super) fn under<T>(
     root: &Root,
     target: PathBuf,
+    purpose: Purpose,
     work: impl FnOnce(&mut SwapFile<'_>) -> io::Result<T>,
 ) -> io::Result<T> {
     let path = swap_path(&target);
+    let file = match purpose {
+        Purpose::Write => hold(&path, || make(&path))?,
+        Purpose::Delete => hold(&path, || link(&target, &path))?,
+    };
     let mut swap = SwapFile {
         root,
         target,
-        file: hold(&path)?,
+        file,
         path,
         is_renamed: false,
     };
@@ -148,10 +162,10 @@ fn swap_path(target: &Path) -> PathBuf {
 
 /// Creates the swap file and locks it. If it exists, this waits while a process holds it, and
 /// otherwise removes it, because it may be a hard link to the target.
-fn hold(path: &Path) -> io::Result<File> {
+fn hold(path: &Path, make: impl Fn() -> io::Result<File>) -> io::Result<File> {
     let (deadline, mut pause) = (Instant::now() + TIMEOUT, Duration::from_millis(1));
     loop {
-        match make(path) {
+        match make() {
             Ok(file) => match file.try_lock() {
                 // Whoever looks for leftovers may have removed it before it was locked.
                 Ok(()) if is_at(&file, path) => return Ok(file),
@@ -183,6 +197,14 @@ pub(super) fn make(path: &Path) -> io::Result<File> {
         owner::keep(&file, directory)?;
     }
     Ok(file)
+}
+
+/// Opens the target, and gives it a further name that must not exist. Where that fails it makes an
+/// empty file, as for a write.
+fn link(target: &Path, path: &Path) -> io::Result<File> {
+    let opened = OpenOptions::new().write(true).open(target);
+    let linked = opened.and_then(|file| fs::hard_link(target, path).map(|()| file));
+    linked.or_else(|_| make(path))
 }
 
 /// Removes a file that a crashed writer left, unless a process holds it. Returns true if it was
