@@ -153,6 +153,12 @@ pub fn sizes(otherwise: &[usize]) -> Vec<usize> {
     }
 }
 
+/// The names among the arguments.
+pub fn names() -> Vec<String> {
+    let is_name = |word: &String| word.starts_with(|c: char| c.is_ascii_alphabetic());
+    std::env::args().skip(1).filter(is_name).collect()
+}
+
 /// The earlier build of pravo that `PRAVO_BENCH_BEFORE` names, to be measured in the same run.
 #[allow(
     clippy::disallowed_methods,

@@ -66,6 +66,23 @@ impl Root {
         Self::with_backend(program, text, &backend(endpoint))
     }
 
+    /// Writes a Terraform folder, and does not initialise it.
+    ///
+    /// # Errors
+    /// Fails if a file can't be written.
+    pub fn of_files<'a>(
+        program: &str,
+        files: impl Iterator<Item = (&'a str, String)>,
+    ) -> std::io::Result<Self> {
+        let root = Self::empty(program, "main.tf")?;
+        for (name, text) in files {
+            let path = root.path(name);
+            fs::create_dir_all(path.parent().unwrap_or(&path))?;
+            fs::write(path, text)?;
+        }
+        Ok(root)
+    }
+
     fn with_backend(program: &str, text: &str, backend: &str) -> Result<Self, Box<dyn Error>> {
         let root = Self::empty(program, "main.tf")?;
         fs::write(root.path("backend.tf"), backend)?;
@@ -122,7 +139,22 @@ impl Root {
     }
 
     pub fn command(&self, words: &str) -> Command {
-        let mut command = Command::new(&self.program);
+        self.with_words(Command::new(&self.program), words)
+    }
+
+    /// Returns a command that is killed after some seconds, and then exits with 137.
+    pub fn command_within(&self, seconds: u32, words: &str) -> Command {
+        let mut command = Command::new("timeout");
+        command.args([
+            "--foreground",
+            "-sKILL",
+            &seconds.to_string(),
+            &self.program,
+        ]);
+        self.with_words(command, words)
+    }
+
+    fn with_words(&self, mut command: Command, words: &str) -> Command {
         command.current_dir(self.dir.path()).args(words.split(' '));
         command.envs([
             ("TF_CLI_CONFIG_FILE", "cli.tfrc"),

@@ -57,13 +57,12 @@ fn main() -> Result<()> {
 
 /// Returns the shapes that the arguments name, or all.
 fn chosen() -> Result<Vec<&'static Shape>> {
-    let is_name = |word: &String| word.starts_with(|c: char| c.is_ascii_alphabetic());
     let find = |name: String| {
         let found = SHAPES.iter().find(|shape| shape.name == name);
         let names = || SHAPES.map(|shape| shape.name).join(", ");
         found.ok_or_else(|| format!("unknown shape {name}; want one of {}", names()).into())
     };
-    let named = std::env::args().skip(1).filter(is_name).map(find);
+    let named = process::names().into_iter().map(find);
     let named: Vec<&Shape> = named.collect::<Result<_>>()?;
     if named.is_empty() {
         return Ok(SHAPES.iter().collect());
