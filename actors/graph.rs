@@ -42,6 +42,7 @@ use pravo_spec::{
     ProviderDecl, Specified, Undeclared,
 };
 use pravo_store::Records;
+use rustc_hash::FxHashMap;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -537,6 +538,9 @@ fn declared_nodes(
         Arc::new(Age::Always)
     };
 
+    // The instances of a block often have the same long list.
+    let mut lists = FxHashMap::<_, Arc<[Address]>>::default();
+
     for (index, decl) in declared.nodes.iter().enumerate() {
         let typed = find_type(decl, installed, schemas, spelling)?;
         let type_name = &decl.resource_type.type_name;
@@ -560,6 +564,10 @@ fn declared_nodes(
             None => decl.mode == Mode::Data && **usual_age == Age::Always,
         };
 
+        let dependencies = lists
+            .entry((&declared.dependencies[index], &decl.extras.groups))
+            .or_insert_with(|| declared.dependencies_at(index).into());
+
         let view = decl.extras.dependents_see;
         nodes.push(GraphNode {
             view: view.unwrap_or(declared.conventions.dependents_see),
@@ -567,7 +575,7 @@ fn declared_nodes(
             tracks_files: !is_always_read,
             untracked_argument: known_types::written_path(decl.mode, type_name)
                 .filter(|_| !checks_written_files),
-            dependencies: declared.dependencies_at(index).into(),
+            dependencies: Arc::clone(dependencies),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
             own_age: own_age.is_some(),
             age: own_age.map_or_else(|| Arc::clone(usual_age), Arc::new),

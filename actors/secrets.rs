@@ -13,11 +13,11 @@ pub(crate) use inputs::{NodeSecrets, recorded_paths};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use pravo_model::secret_search::MIN_INFIX_BYTES;
 use pravo_model::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
 use prefixes::{LONG, SecretPrefixes};
-use repeated::MIN_INFIX_BYTES;
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
 
@@ -158,11 +158,19 @@ impl Secrets {
         if !self.prefixes.begins_long(text.as_bytes()) {
             return None;
         }
-        let start = &text[..(LONG..).find(|end| text.is_char_boundary(*end))?];
-        let forms = self.forms.range::<str, _>((Included(start), Unbounded));
-        let forms = forms.take_while(|form| form.starts_with(start));
-        let found = forms.filter(|form| text.starts_with(form.as_str()));
-        found.map(String::len).max()
+
+        // A secret that the text begins with also begins the last one before the text.
+        let mut start = text;
+        while start.len() >= LONG {
+            let mut before = self.forms.range::<str, _>((Unbounded, Included(start)));
+            let last = before.next_back()?;
+            if start.starts_with(last.as_str()) {
+                return Some(last.len()).filter(|length| *length >= LONG);
+            }
+            let shared = last.bytes().zip(start.bytes()).take_while(|(a, b)| a == b);
+            start = &start[..start.floor_char_boundary(shared.count())];
+        }
+        None
     }
 
     /// Returns the length of the longest short secret that stands alone at a position.

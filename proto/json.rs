@@ -11,7 +11,7 @@ use std::borrow::Cow;
 /// # Errors
 /// Fails if the text is not JSON, or does not fit the type.
 pub fn from_bytes(bytes: &[u8], kind: &Type) -> Result<Data, ValueError> {
-    let json = serde_json::from_slice(bytes)
+    let json = pravo_model::json::from_slice(bytes)
         .map_err(|error| ValueError::new(format!("the value is not valid JSON: {error}")))?;
     from_json(json, kind)
 }

@@ -16,7 +16,7 @@ pub fn to_bytes(kind: &Type) -> Vec<u8> {
 /// # Errors
 /// Fails if the text is not JSON, or not a valid type.
 pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
-    let json: Value = serde_json::from_slice(bytes)
+    let json: Value = pravo_model::json::from_slice(bytes)
         .map_err(|error| ValueError::new(format!("its type is not valid JSON: {error}")))?;
     let json = crate::json::in_nfc(json);
     type_from_json(&json).map_err(|_| ValueError::new(format!("{json} is not a type")))

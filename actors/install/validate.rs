@@ -5,6 +5,7 @@ use crate::diagnostics::about;
 use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
+use futures_util::{StreamExt, stream};
 use pravo_model::{
     Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity, Spelling,
 };
@@ -12,6 +13,9 @@ use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
 use pravo_spec::{Declarations, Ephemeral, Language, Position, ResourceType};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The number of configurations that a plugin validates at the same time.
+const AT_ONCE: usize = 10;
 
 /// The owner of a configuration.
 #[derive(Clone, Copy)]
@@ -70,9 +74,12 @@ impl Installer {
     ) -> Result<Vec<Vec<Diagnostic>>, RunError> {
         let client = Client::launch(&found.located, &self.launch).await;
         let client = client.map_err(|error| RunError::failed(error.to_string()))?;
+        let calls = stream::iter(checks).map(|check| check.ask(&client));
+        let results: Vec<_> = calls.buffered(AT_ONCE).collect().await;
+
         let mut answers = Vec::new();
-        for check in checks {
-            match check.ask(&client).await {
+        for (check, result) in checks.iter().zip(results) {
+            match result {
                 Ok(diagnostics) | Err(CallError::Diagnostics(diagnostics)) => {
                     answers.push(diagnostics);
                 }

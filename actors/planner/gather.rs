@@ -24,7 +24,7 @@ mod sensitive;
 mod summary;
 
 pub(super) use announce::{stopped_creates, under_other_config, warnings};
-pub(super) use change::declared_change;
+pub(super) use change::{Dependents, declared_change};
 pub(super) use postponed::open_containers;
 pub(super) use sensitive::mark;
 
@@ -291,8 +291,9 @@ fn take_entries(graph: &ResourceGraph, results: &mut PlanResults) -> (Entries, u
     }
     all.reserve(count);
 
+    let mut dependents = Dependents::new(graph);
     for (index, entry) in results.entries.take() {
-        let (change, state) = declared_change(graph, results, index, *entry);
+        let (change, state) = declared_change(graph, results, &mut dependents, index, *entry);
         all.push(Some(index), change, state);
     }
 

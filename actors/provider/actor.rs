@@ -28,8 +28,9 @@ use tokio::sync::oneshot;
 /// The number of nodes after which the memory of a process is measured.
 pub(crate) const NODES_PER_CHECK: usize = 1000;
 
-/// The number of bytes by which a process may grow after it is configured. Some plugins keep 20 KB
-/// of every call. One that can't be measured is never replaced.
+/// The bounds on the bytes by which a process may grow after it is configured. Some plugins keep
+/// 20 KB of every call. One that can't be measured is never replaced.
+const MIN_GROWTH: u64 = 1 << 27;
 pub(crate) const MAX_GROWTH: u64 = 1 << 30;
 
 /// The instance that a process is configured for.
@@ -398,7 +399,8 @@ impl Provider {
             return false;
         };
         match (process.first_memory, process.plugin.memory()) {
-            (Some(first), Some(now)) => now > first + MAX_GROWTH,
+            // A small plugin is quick to start again.
+            (Some(first), Some(now)) => now > first + (3 * first).clamp(MIN_GROWTH, MAX_GROWTH),
             _ => false,
         }
     }

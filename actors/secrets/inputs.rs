@@ -1,11 +1,13 @@
 //! The secrets that went into one node. Only these are looked for in what its provider returns.
 
-use super::repeated::{MIN_INFIX_BYTES, Search, end_at_set};
+use super::repeated::{Search, end_at_set};
 use super::{each_secret, scalars};
-use pravo_model::{AttributePath, Block, Data, PathStep, Record, sensitive};
+use pravo_model::secret_search::{MIN_INFIX_BYTES, SecretSearch};
+use pravo_model::{AttributePath, Block, Data, PathSet, PathStep, Record, sensitive};
 use pravo_plan::decide::value_at;
 use pravo_spec::SensitiveInputs;
 use std::collections::BTreeSet;
+use std::vec;
 
 /// The sensitive and the plain values that a node was given.
 #[derive(Clone, Debug, Default)]
@@ -94,15 +96,8 @@ impl NodeSecrets {
 
     /// Returns true if a part that is made from a secret has a value that the record does not mark.
     pub(crate) fn has_unmarked_part(&self, record: &Record, object: &Data) -> bool {
-        let marked = recorded_paths(record);
-        let is_marked = |path: &AttributePath| {
-            let covers = |mark: &AttributePath| {
-                let mut steps = mark.0.iter().zip(&path.0);
-                mark.0.len() <= path.0.len()
-                    && steps.all(|(one, other)| one == other || step_name(one) == step_name(other))
-            };
-            marked.iter().any(covers)
-        };
+        let marked = PathSet::from_iter(recorded_paths(record).iter().map(in_first_elements));
+        let is_marked = |path| marked.covers(&in_first_elements(path));
         let has_value =
             |path: &&AttributePath| value_at(object, path).is_some_and(|v| !v.is_null());
         !self.paths.iter().filter(has_value).all(is_marked)
@@ -120,19 +115,23 @@ impl NodeSecrets {
 
     /// Returns the secrets, without those that a plain value shows.
     pub(crate) fn secrets(&self) -> impl Iterator<Item = &str> {
-        let secrets = self.secrets.iter().map(String::as_str);
-        secrets.filter(|secret| !self.is_shown(secret))
+        self.not_shown(self.secrets.iter().map(String::as_str))
     }
 
-    fn is_shown(&self, secret: &str) -> bool {
-        let mut plain = self.plain.iter();
-        plain.any(|text| Search::holds(text, secret.trim()))
+    fn not_shown<'a>(&self, secrets: impl Iterator<Item = &'a str>) -> vec::IntoIter<&'a str> {
+        let mut secrets = Vec::from_iter(secrets);
+        if !secrets.is_empty() && !self.plain.is_empty() {
+            let search = SecretSearch::new(&secrets);
+            let shown = BTreeSet::from_iter(self.plain.iter().flat_map(|it| search.found_in(it)));
+            secrets.retain(|it| !shown.contains(it.trim()));
+        }
+        secrets.into_iter()
     }
 
     /// Prepares a search for these secrets and for some others.
     fn search<'a>(&'a self, others: impl Iterator<Item = &'a str>) -> Search<'a> {
-        let others = others.filter(|secret| !self.is_shown(secret));
-        Search::new(self.secrets().chain(others), &self.derived, &self.keys)
+        let all = self.secrets.iter().map(String::as_str).chain(others);
+        Search::new(self.not_shown(all), &self.derived, &self.keys)
     }
 
     /// Returns true if a string holds a secret of the node or of its provider.
@@ -179,7 +178,7 @@ impl NodeSecrets {
 pub fn marked_paths(block: &Block, record: &Record, object: &Data) -> Vec<AttributePath> {
     let mut paths = recorded_paths(record);
     if !paths.is_empty() {
-        let by_schema = sensitive(block, object);
+        let by_schema = BTreeSet::from_iter(sensitive(block, object));
         paths.retain(|path| !by_schema.contains(path));
     }
     paths
@@ -193,12 +192,13 @@ pub(crate) fn recorded_paths(record: &Record) -> Vec<AttributePath> {
         .collect()
 }
 
-/// Returns the name of an attribute or a key. All elements of a list count as one.
-fn step_name(step: &PathStep) -> Option<&str> {
-    match step {
-        PathStep::Attribute(name) | PathStep::Key(name) => Some(name),
-        _ => None,
-    }
+/// Returns a path with 0 for each index, so that all elements of a list count as one.
+fn in_first_elements(path: &AttributePath) -> AttributePath {
+    let steps = path.0.iter().map(|step| match step {
+        PathStep::Index(_) => PathStep::Index(0),
+        named => named.clone(),
+    });
+    AttributePath(steps.collect())
 }
 
 fn has_keys(value: &Data) -> bool {

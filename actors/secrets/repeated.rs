@@ -2,23 +2,18 @@
 //! sensitive. A provider often returns what it was given under another name.
 
 use super::encodings;
-use pravo_model::{AttributePath, Block, Data, PathStep, Type, sensitive};
+use pravo_model::secret_search::{MIN_EQUAL_BYTES, SecretSearch};
+use pravo_model::{AttributePath, Block, Data, PathSet, PathStep, Type, sensitive};
+use rustc_hash::FxHashSet;
 use std::collections::BTreeSet;
-
-/// The length in bytes from which a secret is also found inside a longer string. A shorter one
-/// could be there by chance.
-pub(super) const MIN_INFIX_BYTES: usize = 8;
-
-/// The length in bytes from which a secret is found in a string that equals it.
-const MIN_EQUAL_BYTES: usize = 4;
 
 /// A search for the secrets of one node.
 pub(super) struct Search<'a> {
     /// The secrets, in each encoding that a provider may give them.
-    secrets: BTreeSet<String>,
-    /// Sensitive values of any length and type, with their paths in the configuration. They are
-    /// found at the same path below another attribute, as in `tags.a` and `tags_all.a`.
-    derived: &'a [(AttributePath, Data)],
+    secrets: SecretSearch,
+    /// Sensitive values of any length and type, with their places in the configuration. They are
+    /// found at the same place below another attribute, as in `tags.a` and `tags_all.a`.
+    derived: FxHashSet<(Vec<PathStep>, &'a Data)>,
     /// Sensitive keys of any length. They are found as the keys of maps.
     keys: &'a BTreeSet<String>,
 }
@@ -30,21 +25,17 @@ impl<'a> Search<'a> {
         keys: &'a BTreeSet<String>,
     ) -> Self {
         let secrets = secrets.filter(|secret| secret.trim().len() >= MIN_EQUAL_BYTES);
+        let derived = derived.iter().filter(|(path, _)| !path.0.is_empty());
         Self {
-            secrets: secrets.flat_map(encodings).collect(),
-            derived,
+            secrets: SecretSearch::new(secrets.flat_map(encodings)),
+            derived: derived.map(|(path, it)| (place(path), it)).collect(),
             keys,
         }
     }
 
-    /// Returns true if a string is a secret, or contains it and the secret is long enough.
-    pub(super) fn holds(text: &str, secret: &str) -> bool {
-        text.trim() == secret || secret.len() >= MIN_INFIX_BYTES && text.contains(secret)
-    }
-
     /// Returns true if a string holds one of the secrets.
     pub(super) fn is_in(&self, text: &str) -> bool {
-        self.secrets.iter().any(|secret| Self::holds(text, secret))
+        self.secrets.is_in(text)
     }
 
     /// Adds the paths at which an object repeats a secret to `paths`, and removes those that
@@ -52,7 +43,8 @@ impl<'a> Search<'a> {
     /// in a key.
     pub(super) fn add_matches(&self, block: &Block, object: &Data, paths: &mut Vec<AttributePath>) {
         for AttributePath(steps) in paths.iter_mut() {
-            let is_secret = |step: &PathStep| name(step).is_some_and(|name| self.is_in_key(name));
+            let is_secret =
+                |step: &PathStep| name(step).is_some_and(|it| self.secrets.is_in_key(it));
             if let Some(at) = steps.iter().skip(1).position(is_secret) {
                 steps.truncate(at + 1);
             }
@@ -61,31 +53,16 @@ impl<'a> Search<'a> {
         if !self.secrets.is_empty() || !self.derived.is_empty() || !self.keys.is_empty() {
             let top = AttributePath::default();
             self.find(&block.implied_type(), object, &top, &mut found);
-            let by_schema = sensitive(block, object);
-            found.retain(|path| !by_schema.iter().any(|known| leads_to(known, path)));
+            let by_schema = PathSet::from_iter(sensitive(block, object));
+            found.retain(|path| !by_schema.covers(path));
         }
-        for path in std::mem::take(paths).into_iter().chain(found) {
-            if !paths.iter().any(|known| leads_to(known, &path)) {
-                paths.retain(|known| !leads_to(&path, known));
-                paths.push(path);
-            }
-        }
-        paths.sort();
-    }
-
-    /// Returns true if a key holds a long secret. Short words are too common as keys.
-    fn is_in_key(&self, key: &str) -> bool {
-        key.len() >= MIN_INFIX_BYTES && self.is_in(key)
+        paths.append(&mut found);
+        PathSet::keep_outermost(paths);
     }
 
     /// Returns true if a value is a copy of a derived one below another attribute.
     fn is_copy(&self, value: &Data, at: &AttributePath) -> bool {
-        self.derived.iter().any(|(path, derived)| {
-            let mut steps = path.0.iter().zip(&at.0).skip(1);
-            path.0.len() == at.0.len()
-                && derived == value
-                && steps.all(|(one, other)| is_same_step(one, other))
-        })
+        !self.derived.is_empty() && self.derived.contains(&(place(at), value))
     }
 
     fn find(&self, kind: &Type, value: &Data, at: &AttributePath, found: &mut Vec<AttributePath>) {
@@ -118,7 +95,7 @@ impl<'a> Search<'a> {
                 if !matches!(kind, Type::Object(..))
                     && entries
                         .keys()
-                        .any(|key| self.keys.contains(key) || self.is_in_key(key)) =>
+                        .any(|key| self.keys.contains(key) || self.secrets.is_in_key(key)) =>
             {
                 found.push(at.clone());
             }
@@ -133,15 +110,10 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Returns true if `other` begins with `path`.
-fn leads_to(path: &AttributePath, other: &AttributePath) -> bool {
-    let mut steps = path.0.iter().zip(&other.0);
-    path.0.len() <= other.0.len() && steps.all(|(one, other)| is_same_step(one, other))
-}
-
-/// Compares two steps. An attribute equals a key of the same name, as it does in CUE.
-fn is_same_step(one: &PathStep, other: &PathStep) -> bool {
-    one == other || name(one).is_some() && name(one) == name(other)
+/// Returns the steps of a path below its attribute, with a key for each name.
+fn place(path: &AttributePath) -> Vec<PathStep> {
+    let as_key = |step| name(step).map_or_else(|| step.clone(), |it| PathStep::Key(it.to_owned()));
+    path.0.iter().skip(1).map(as_key).collect()
 }
 
 fn name(step: &PathStep) -> Option<&str> {

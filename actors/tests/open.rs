@@ -58,7 +58,7 @@ fn a_planned_value_decides_in_the_same_plan() {
     assert_eq!(world.apply(&sketch("yes")).unwrap().error, None);
     let planned = plan(&world, &sketch("no"));
     assert_eq!(actions(&planned), ["update switch", "delete extra"]);
-    assert_eq!(planned.needs[&address("extra")], [address("switch")]);
+    assert_eq!(*planned.needs[&address("extra")], [address("switch")]);
 }
 
 #[test]

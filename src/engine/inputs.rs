@@ -6,6 +6,7 @@
 use crate::platform::git::MergeBases;
 use pravo_model::InputFiles;
 use pravo_model::transaction::Commit;
+use pravo_terraform::ParsedFiles;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -14,6 +15,8 @@ use std::sync::{Mutex, PoisonError};
 pub(crate) struct CommandInputs {
     /// The sources, variable files and settings, the selected workspace, and what `init` has left.
     pub(crate) files: InputFiles,
+    /// Those of them that are in Terraform's language.
+    pub(crate) parsed: ParsedFiles,
     /// The commits that `-base` leads to.
     pub(crate) bases: MergeBases,
     /// The commit that is checked out, by root. Whether it is dirty depends on the root.
@@ -24,6 +27,7 @@ impl CommandInputs {
     pub(crate) fn new(files: InputFiles) -> Self {
         Self {
             files,
+            parsed: ParsedFiles::default(),
             bases: MergeBases::default(),
             commits: Mutex::default(),
         }

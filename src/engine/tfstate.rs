@@ -124,7 +124,7 @@ impl Tfstate {
     /// Fails if the text is no state file of format 4. Quotes no value, as it may be a secret.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         check_format(text)?;
-        Self::of_file(&serde_json::from_str(text).map_err(unreadable)?)
+        Self::of_file(&pravo_model::json::from_str(text).map_err(unreadable)?)
     }
 
     fn of_file(file: &File) -> Result<Self, String> {

@@ -21,6 +21,9 @@ use std::fmt;
 /// The maximum number of bytes of a file.
 pub const MAX_BYTES: usize = 32 << 20;
 
+/// The maximum number of expressions in a file, with those inside others.
+pub const MAX_EXPRESSIONS: usize = 3_000_000;
+
 /// The maximum number of levels of blocks, brackets and templates inside each other.
 pub const MAX_DEPTH: usize = 64;
 

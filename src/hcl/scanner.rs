@@ -1,6 +1,7 @@
 //! The position of the parser in its text: words, white space, comments and limits.
 
-use crate::{Comments, Error, Expr, Kind, MAX_BYTES, MAX_DEPTH, MAX_HEIGHT};
+use crate::{Comments, Error, Expr, Kind, MAX_BYTES, MAX_DEPTH, MAX_EXPRESSIONS, MAX_HEIGHT};
+use std::cell::Cell;
 use std::ops::Range;
 
 pub(crate) type Parsed<T> = Result<T, Error>;
@@ -27,6 +28,8 @@ pub(crate) struct Parser<'a> {
     /// True if text is refused that has one meaning, but that OpenTofu does not take.
     pub(crate) is_strict: bool,
     depth: usize,
+    /// The number of expressions so far.
+    expressions: Cell<usize>,
     /// The comments that no item has taken yet.
     comments: Vec<String>,
     /// True if an empty line came before those.
@@ -47,6 +50,7 @@ impl<'a> Parser<'a> {
             ignores_line_ends: false,
             is_strict: false,
             depth: 0,
+            expressions: Cell::new(0),
             comments: Vec::new(),
             has_passed_empty_line: false,
             comment_ranges: Vec::new(),
@@ -241,6 +245,13 @@ impl<'a> Parser<'a> {
 
     /// Makes the expression that began at `start` and has just ended.
     pub(crate) fn expr(&self, kind: Kind, start: Start) -> Parsed<Expr> {
+        self.expressions.update(|count| count + 1);
+        if self.expressions.get() > MAX_EXPRESSIONS {
+            return self.fail(&format!(
+                "the text has more than {MAX_EXPRESSIONS} expressions"
+            ));
+        }
+
         let mut value = Expr::new(kind, start.line);
         value.range = self.range_from(start.offset);
         value.is_multiline = self.token_line > start.line;

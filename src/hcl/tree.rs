@@ -1,6 +1,7 @@
 //! The syntax tree.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 /// The comments of an item, without their `#`, `//` or `/* */`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -101,8 +102,8 @@ pub struct Block {
 /// An expression.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expr {
-    /// Its form.
-    pub kind: Box<Kind>,
+    /// Its form. Clones share it.
+    pub kind: Arc<Kind>,
     /// The line on which it begins, from 1.
     pub line: usize,
     /// Its bytes in the text. The range is empty if it was not parsed.
@@ -212,7 +213,7 @@ impl Expr {
         let mut height = 0;
         kind.for_each_child(&mut |child| height = height.max(child.height));
         Self {
-            kind: Box::new(kind),
+            kind: Arc::new(kind),
             line,
             range: 0..0,
             is_multiline: false,

@@ -8,7 +8,7 @@ mod typed;
 mod types;
 
 pub(crate) use canonical::compact;
-pub use canonical::{canonical, depth, pretty};
+pub use canonical::{canonical, depth, elements, pretty};
 pub(crate) use direct::from_text;
 pub use fields::{Fields, Writer};
 pub use plain::{from_plain, infer_type, to_plain};
@@ -18,17 +18,39 @@ pub use types::{type_from_json, type_to_json};
 use crate::{PathStep, Type};
 use std::fmt;
 
-/// The maximum nesting depth of a stored value. JSON parsers stop at 128, and a record adds a few
-/// levels around its values.
-pub const MAX_DEPTH: usize = 100;
+/// The maximum nesting depth of a stored value: 100 levels, and the blocks of a resource around it.
+pub const MAX_DEPTH: usize = 110;
+
+/// The maximum nesting depth of a JSON text that holds such values. One of any type comes with its
+/// type, which takes up to three levels for each of its own.
+pub(crate) const MAX_TEXT_DEPTH: usize = 3 * MAX_DEPTH + 20;
+
+/// Parses a text that holds values. serde_json alone would stop at 128 levels.
+///
+/// # Errors
+/// Fails if it is not valid, does not fit the type, or is too deep for any value.
+pub fn from_str<'a, T: serde::Deserialize<'a>>(text: &'a str) -> serde_json::Result<T> {
+    from_slice(text.as_bytes())
+}
+
+/// Like [`from_str`], for bytes.
+///
+/// # Errors
+/// See [`from_str`].
+pub fn from_slice<'a, T: serde::Deserialize<'a>>(bytes: &'a [u8]) -> serde_json::Result<T> {
+    let mut reader = serde_json::Deserializer::from_slice(bytes);
+    if !is_deeper(bytes, MAX_TEXT_DEPTH) {
+        reader.disable_recursion_limit();
+    }
+
+    let value = T::deserialize(&mut reader)?;
+    reader.end().map(|()| value)
+}
 
 /// Returns true if a JSON text is nested deeper than `limit`. It first counts the brackets, which
 /// is faster and rules out most texts.
-pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
-    memchr::memchr2_iter(b'{', b'[', text.as_bytes())
-        .nth(limit)
-        .is_some()
-        && depth(text) > limit
+pub(crate) fn is_deeper(text: &[u8], limit: usize) -> bool {
+    memchr::memchr2_iter(b'{', b'[', text).nth(limit).is_some() && depth(text) > limit
 }
 
 /// The error for a value that can't be written as JSON or does not match its type. It gives the
@@ -122,7 +144,7 @@ impl std::error::Error for Error {}
 /// Returns the rest of a sentence that begins with the object's name. It quotes no value.
 pub fn parse<'a, T: serde::Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    serde_json::from_slice(bytes).map_err(|error| {
+    from_slice(bytes).map_err(|error| {
         format!(
             "is damaged at line {}, column {}",
             error.line(),

@@ -41,6 +41,7 @@ pub mod proxy;
 pub mod record;
 pub mod results;
 pub mod schema;
+pub mod secret_search;
 pub mod set_order;
 mod spelling;
 pub mod syntax;
@@ -62,7 +63,7 @@ pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
 pub use newest::NewestJobMark;
 pub use number::Number;
 pub use output::{Output, OutputEdits, OutputNames, Outputs, PublishedOutputs};
-pub use path::{AttributePath, PathStep};
+pub use path::{AttributePath, PathSet, PathStep};
 pub use record::{
     Attributes, Deposed, Mode, ObjectOrigin, PrivateData, ProviderConfig, Record, RecordExtras,
     RecordedLifecycle, Revision, RevisionMatch, SecretOrigins, SharedDefault, SparseBox,

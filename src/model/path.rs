@@ -1,5 +1,9 @@
 //! Attribute paths such as `triggers["stage"]`, and their text form.
 
+mod set;
+
+pub use set::PathSet;
+
 use crate::Type;
 use crate::address::push_label;
 use serde::{Deserialize, Serialize};

@@ -111,10 +111,12 @@ pub struct Change {
     pub gone: bool,
     /// True if the node is no longer declared, so that its record is removed.
     pub removed: bool,
-    /// The direct dependencies, sorted.
+    /// The direct dependencies, sorted. A plan file has them in its table of edges.
+    #[serde(default, skip_serializing)]
     pub dependencies: Arc<[Address]>,
-    /// The nodes that depend on it directly, sorted.
-    pub dependents: Vec<Address>,
+    /// The nodes that depend on it directly, sorted. They are in that table too.
+    #[serde(default, skip_serializing)]
+    pub dependents: Arc<[Address]>,
     /// The order of a replacement.
     pub order: ReplaceOrder,
     /// The fields that most changes leave empty.

@@ -44,7 +44,7 @@ pub struct Document<'a> {
     #[serde(flatten)]
     commit: Option<&'a Commit>,
     lineage: &'a str,
-    tags: Tags<'a>,
+    pub(crate) tags: Tags<'a>,
     mode: PlanMode,
     refresh: &'a str,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -58,8 +58,8 @@ pub struct Document<'a> {
     pub warnings: Vec<&'a str>,
 }
 
-#[derive(Serialize)]
-struct Tags<'a> {
+#[derive(Clone, Copy, Serialize)]
+pub(crate) struct Tags<'a> {
     #[serde(rename = "t")]
     values: &'a [String],
     #[serde(rename = "T")]
@@ -170,6 +170,14 @@ impl<'a> Document<'a> {
             summary: summary(&plan.summary),
             warnings: plan.warnings.iter().map(String::as_str).collect(),
         }
+    }
+
+    /// Leaves out the dependencies and the dependents, which can be far longer than all the rest.
+    pub(crate) fn without_edges(mut self) -> Self {
+        for entry in &mut self.changes {
+            (entry.dependencies, entry.dependents) = (&[], &[]);
+        }
+        self
     }
 }
 

@@ -315,8 +315,10 @@ pub struct Plan {
     #[serde(rename = "frozen")]
     pub planned_states: BTreeMap<Address, Box<PlannedState>>,
     /// For each node that is changed or read, the nodes that must be applied in the same part or
-    /// earlier. Only a plan that may be applied in parts has them.
-    pub needs: BTreeMap<Address, Vec<Address>>,
+    /// earlier. Only a plan that may be applied in parts has them. A plan file has them in its
+    /// table of edges.
+    #[serde(default, skip_serializing)]
+    pub needs: BTreeMap<Address, Arc<[Address]>>,
     /// The edges that the summary of a stored plan keeps. Only a new plan that may be stored has
     /// them.
     #[serde(skip)]
@@ -505,7 +507,7 @@ impl Plan {
     pub fn changes_needed_by(&self, address: &Address) -> Vec<Address> {
         let (mut seen, mut open) = (BTreeSet::new(), vec![address]);
         while let Some(node) = open.pop() {
-            let needs = self.needs.get(node).into_iter().flatten();
+            let needs = self.needs.get(node).into_iter().flat_map(Arc::as_ref);
             open.extend(
                 needs.filter(|need| seen.insert(*need) && !self.expects.contains_key(*need)),
             );

@@ -1,6 +1,7 @@
 //! Saved plans: everything that `show` and `apply` need, including which changes are applied
 //! already.
 
+mod edges;
 pub(crate) mod forms;
 mod overview;
 mod part;
@@ -16,19 +17,16 @@ use pravo_model::{
 };
 use serde::{Deserialize, Serialize};
 
+use edges::EdgeTable;
 use overview::Overview;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The version of the file format. It is raised if an earlier release would misread a file.
-const FORMAT: u64 = 1;
+/// The version of the file format. It is raised if an older reader would misread a file.
+const FORMAT: u64 = 5;
 
-/// The format of a plan in which a dependency is a group. A state with groups has the same number.
-const GROUPS_FORMAT: u64 = 3;
-
-/// The format of a plan whose apply has to write its refreshes, moves or imports, or take over a
-/// state. An earlier release would skip that.
-const CARRYING_FORMAT: u64 = 4;
+/// The formats that have no table of edges, but the edges of each change in that change.
+const FORMATS_WITHOUT_TABLE: [u64; 3] = [1, 3, 4];
 
 /// The values that the specification read from the planning machine. The apply reuses them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -150,6 +148,7 @@ struct File<'a> {
     #[serde(flatten)]
     overview: Overview<'a>,
     saved: &'a SavedPlanData,
+    edges: EdgeTable,
     /// The schema of each changed type, so that the plan can be shown without its providers.
     schemas: BTreeMap<String, &'a Block>,
 }
@@ -158,6 +157,7 @@ struct File<'a> {
 #[derive(Deserialize)]
 struct Content {
     saved: SavedPlanData,
+    edges: Option<EdgeTable>,
     schemas: BTreeMap<String, Block>,
 }
 
@@ -186,25 +186,13 @@ impl SavedPlanData {
     /// Fails if a value can't be written as JSON.
     pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
         let changes = self.plan.changes.iter().chain(&self.plan.drift);
-        let dependencies = changes
-            .clone()
-            .flat_map(|change| change.dependencies.iter());
-        let needs = self.plan.needs.values().flatten();
-        let has_groups = dependencies.chain(needs).any(Address::is_group);
-        let format = if !self.plan.carried.is_empty() || self.plan.take_over.is_some() {
-            CARRYING_FORMAT
-        } else if has_groups {
-            GROUPS_FORMAT
-        } else {
-            FORMAT
-        };
-
         let schemas = changes.map(|change| (schema_key(change), &*change.schema));
         let mut bytes = serde_json::to_vec(&File {
-            format,
+            format: FORMAT,
             pravo: env!("CARGO_PKG_VERSION"),
             overview: Overview::of(self),
             saved: self,
+            edges: EdgeTable::of(&self.plan),
             schemas: schemas.collect(),
         })?;
         bytes.push(b'\n');
@@ -218,12 +206,17 @@ impl SavedPlanData {
     /// file, which may hold secrets.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-        check_format(bytes)?;
-        let file: Content = serde_json::from_slice(bytes).map_err(|error| damaged(&error))?;
+        let format = check_format(bytes)?;
+        let file: Content =
+            pravo_model::json::from_slice(bytes).map_err(|error| damaged(&error))?;
         let schemas = file.schemas.into_iter();
         let schemas: BTreeMap<_, _> = schemas.map(|(key, block)| (key, Arc::new(block))).collect();
         let mut saved = file.saved;
         let plan = &mut saved.plan;
+        if format == FORMAT && file.edges.and_then(|it| it.fill(plan)).is_none() {
+            return Err("is damaged: its edges do not fit its changes".to_owned());
+        }
+
         for change in &mut plan.changes {
             let address = &change.address;
             let (Some(schema), Some(planned_states), true) = (
@@ -320,13 +313,13 @@ fn version(text: &str) -> &str {
     }
 }
 
-fn check_format(bytes: &[u8]) -> Result<(), String> {
+/// Returns the format of a file, if it is a plan that can be read.
+fn check_format(bytes: &[u8]) -> Result<u64, String> {
     Err(match serde_json::from_slice::<Head>(bytes) {
         Ok(Head { pravo: None, .. }) => "is a JSON document and no saved plan".to_owned(),
-        Ok(Head {
-            format: FORMAT | GROUPS_FORMAT | CARRYING_FORMAT,
-            ..
-        }) => return Ok(()),
+        Ok(Head { format, .. }) if format == FORMAT || FORMATS_WITHOUT_TABLE.contains(&format) => {
+            return Ok(format);
+        }
         Ok(Head { format, .. }) => {
             format!("was saved by another version of pravo (format {format}, want {FORMAT})")
         }

@@ -378,7 +378,7 @@ fn reach<'a>(
     spelling: &Spelling,
     changes: impl Iterator<Item = &'a Change> + Clone,
 ) -> Option<Graph> {
-    let dependents = changes.clone().flat_map(|change| &change.dependents);
+    let dependents = changes.clone().flat_map(|change| change.dependents.iter());
     let mut labels: BTreeMap<&Address, String> =
         dependents.map(|it| (it, spelling.of(it))).collect();
     labels.extend(changes.clone().map(|it| {

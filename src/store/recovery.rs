@@ -252,12 +252,12 @@ impl Recovery {
 }
 
 fn to_value(record: &Record) -> Value {
-    serde_json::from_str(&record.to_text()).unwrap_or_default()
+    pravo_model::json::from_str(&record.to_text()).unwrap_or_default()
 }
 
 /// Returns what the signature of a file covers, which is all other fields, and that signature.
 fn signed_text(clear: &[u8]) -> Option<(String, Option<String>)> {
-    let mut fields: BTreeMap<String, Value> = serde_json::from_slice(clear).ok()?;
+    let mut fields: BTreeMap<String, Value> = pravo_model::json::from_slice(clear).ok()?;
     let signature = fields.remove(SIGNATURE);
     let signature = signature.and_then(|it| Some(it.as_str()?.to_owned()));
     Some((serde_json::to_string(&fields).ok()?, signature))

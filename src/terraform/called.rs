@@ -5,7 +5,7 @@
 //! outputs.
 
 use crate::configuration::{Configuration, ROOT};
-use crate::data::{from_data, mark_at, marked_parts, to_plain};
+use crate::data::{from_data, mark_all, marked_parts, to_plain};
 use crate::error::Result;
 use crate::evaluation::Evaluation;
 use crate::host::Installation;
@@ -185,14 +185,9 @@ impl Passed {
     }
 
     pub(crate) fn to_value(&self) -> Result<Value> {
-        let mut value = from_data(&self.data, &Type::Dynamic)?;
-        for path in &self.sensitive {
-            value = mark_at(&value, &path.0, Marks::SENSITIVE);
-        }
-        for path in &self.ephemeral {
-            value = mark_at(&value, &path.0, Marks::EPHEMERAL);
-        }
-        Ok(value)
+        let value = from_data(&self.data, &Type::Dynamic)?;
+        let value = mark_all(&value, &self.sensitive, Marks::SENSITIVE);
+        Ok(mark_all(&value, &self.ephemeral, Marks::EPHEMERAL))
     }
 }
 

@@ -11,8 +11,8 @@ mod sketch;
 
 pub use backend::Backend;
 pub use encryption::{Encrypted, StateKey};
+pub(crate) use inputs::{Assigned, Given, automatic_files};
 pub use inputs::{Assignment, Inputs};
-pub(crate) use inputs::{Given, automatic_files};
 pub use sketch::{RemoteBlocks, Sketch};
 
 use crate::convert::require;
@@ -30,7 +30,6 @@ use crate::module::statement::Segment;
 use crate::module::{Module, files};
 use crate::moves::Moves;
 use crate::syntax::Expression;
-use crate::value::Value;
 use constants::Constants;
 use pravo_model::file_path::clean;
 use pravo_model::{Diagnostic, Position, Type};
@@ -50,7 +49,7 @@ pub struct Configuration {
     pub(crate) inputs: Inputs,
     /// The value that each variable of the root was given. A wrong one is an error only where it
     /// is needed.
-    pub(crate) values: Vec<Option<Result<Value>>>,
+    pub(crate) values: Vec<Option<Assigned>>,
     /// The variables whose values come from a file that is read without a flag.
     from_automatic_files: Vec<String>,
     /// For each variable of the root, the path of the file that has given it its value.
@@ -159,7 +158,7 @@ impl Configuration {
             values: root
                 .variables
                 .iter()
-                .map(|it| Some(Ok(it.unknown())))
+                .map(|it| Some(Assigned::now(Ok(it.unknown()))))
                 .collect(),
             called_as: Some(module.key.clone()),
             ..Self::of(host, inputs, root)

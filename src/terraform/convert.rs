@@ -14,7 +14,7 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Result<Value> {
         return Ok(value.clone());
     }
 
-    match convert_data(value, to) {
+    match convert_once(value, to) {
         Ok(converted) => Ok(converted.marked(value.marks())),
         // The error may name an attribute, and the keys of a secret are secret too.
         Err(error) if !value.marks().is_empty() && value.size().elements > 0 => Err(error.hidden(
@@ -22,6 +22,22 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Result<Value> {
         )),
         Err(error) => Err(error),
     }
+}
+
+/// Converts a large value only once, however many instances it is given to.
+fn convert_once(value: &Value, to: &Type) -> Result<Value> {
+    let Some(kept) = value.conversion() else {
+        return convert_data(value, to);
+    };
+    if let Some((kind, converted)) = kept.get().map(Box::as_ref)
+        && kind == to
+    {
+        return Ok(converted.clone());
+    }
+
+    let converted = convert_data(value, to)?;
+    kept.get_or_init(|| Box::new((to.clone(), converted.clone())));
+    Ok(converted)
 }
 
 fn convert_data(value: &Value, to: &Type) -> Result<Value> {

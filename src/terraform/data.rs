@@ -6,6 +6,7 @@ use crate::number::Number;
 use crate::types;
 use crate::value::{Data as Inner, Marks, Value};
 use pravo_model::{AttributePath, Data, PathStep, Type};
+use std::collections::BTreeMap;
 
 /// Converts a value that conforms to a type. Where that says `any`, the data carries its own.
 pub(crate) fn to_data(value: &Value, kind: &Type) -> Result<Data> {
@@ -128,26 +129,45 @@ pub(crate) fn marked_parts(
     }
 }
 
-/// Marks the part of a value at a path. A path into a set marks the whole set.
-pub(crate) fn mark_at(value: &Value, path: &[PathStep], marks: Marks) -> Value {
-    let Some((step, rest)) = path.split_first().filter(|_| !value.is_set()) else {
-        return value.clone().marked(marks);
-    };
+/// Gives the parts of a value at these paths the same marks.
+pub(crate) fn mark_all(value: &Value, paths: &[AttributePath], marks: Marks) -> Value {
+    mark_each(value, paths.iter().map(|path| (&*path.0, marks)).collect())
+}
 
-    let changed = match (step, value.data()) {
-        (PathStep::Index(at), Inner::Sequence(sequence)) if *at < sequence.elements.len() => {
-            let mut items = sequence.elements.clone();
-            items[*at] = mark_at(&items[*at], rest, marks);
+/// Marks the parts of a value at these paths, in one pass. A path into a set marks the whole set.
+pub(crate) fn mark_each(value: &Value, paths: Vec<(&[PathStep], Marks)>) -> Value {
+    let mut own = value.marks();
+    let mut by_index = BTreeMap::<usize, Vec<_>>::new();
+    let mut by_name = BTreeMap::<&str, Vec<_>>::new();
+    for (path, marks) in paths {
+        match path.split_first().filter(|_| !value.is_set()) {
+            None => own = own.union(marks),
+            Some((PathStep::Index(at), rest)) => {
+                by_index.entry(*at).or_default().push((rest, marks))
+            }
+            Some((PathStep::Attribute(name) | PathStep::Key(name), rest)) => {
+                by_name.entry(name).or_default().push((rest, marks));
+            }
+        }
+    }
+
+    let marked = |part: &Value, paths: Option<_>| match paths {
+        Some(paths) => mark_each(part, paths),
+        None => part.clone(),
+    };
+    let changed = match value.data() {
+        Inner::Sequence(sequence) if !by_index.is_empty() => {
+            let items = sequence.elements.iter().enumerate();
+            let items = items.map(|(at, item)| marked(item, by_index.remove(&at)));
             Value::list_or_tuple(value.element_type(), items)
         }
-        (PathStep::Attribute(name) | PathStep::Key(name), Inner::Mapping(mapping)) => {
-            let mut entries = mapping.elements.clone();
-            if let Some(entry) = entries.get_mut(name) {
-                *entry = mark_at(entry, rest, marks);
-            }
+        Inner::Mapping(mapping) if !by_name.is_empty() => {
+            let entries = mapping.elements.iter();
+            let entries =
+                entries.map(|(name, it)| (name.clone(), marked(it, by_name.remove(&**name))));
             Value::map_or_object(value.element_type(), entries)
         }
         _ => value.clone(),
     };
-    changed.marked(value.marks())
+    changed.marked(own)
 }

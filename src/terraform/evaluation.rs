@@ -40,7 +40,7 @@ pub use outline::{Node, Outline, Output, Provider};
 pub use tree::Undecided;
 
 use crate::configuration::{Configuration, ROOT};
-use crate::data::{from_data, mark_at, to_plain};
+use crate::data::{from_data, mark_all, mark_each, to_plain};
 use crate::error::{Error, Result};
 use crate::expression::references::{self, Step};
 use crate::expression::trace::Trace;
@@ -401,15 +401,15 @@ impl Evaluation {
             None => schema.implied_type().into(),
         };
 
-        let mut value = from_data(object, &kind).map_err(|error| error.about(address.as_str()))?;
-        for path in pravo_model::sensitive(schema, object) {
-            value = mark_at(&value, &path.0, Marks::SENSITIVE);
-        }
-        for (path, marks) in self.marks.get(address).into_iter().flatten() {
-            value = mark_at(&value, &path.0, *marks);
-        }
+        let value = from_data(object, &kind).map_err(|error| error.about(address.as_str()))?;
+        let by_schema = pravo_model::sensitive(schema, object);
+        let value = mark_all(&value, &by_schema, Marks::SENSITIVE);
 
-        Ok(value)
+        let configured = self.marks.get(address).into_iter().flatten();
+        Ok(mark_each(
+            &value,
+            configured.map(|(path, marks)| (&*path.0, *marks)).collect(),
+        ))
     }
 
     /// Marks the parts of a node's object that seem to repeat a secret. Values that are computed
@@ -418,9 +418,7 @@ impl Evaluation {
         if let Some(object) = self.objects.get_mut(address)
             && !paths.is_empty()
         {
-            for path in paths {
-                *object = mark_at(object, &path.0, Marks::SUSPECTED);
-            }
+            *object = mark_all(object, paths, Marks::SUSPECTED);
             self.invalidate(address);
         }
     }

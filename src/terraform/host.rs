@@ -1,5 +1,6 @@
 //! The traits through which an evaluation reaches the world.
 
+use crate::module::parsed::ParsedFiles;
 use crate::module::resource::Category;
 use pravo_model::{CommandHints, Data, Entries, OutputNames, ProviderSchema, Time};
 use std::collections::BTreeSet;
@@ -63,6 +64,11 @@ pub trait Host: Send + Sync {
     /// Fails if the file can't be read.
     fn read_input(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
         self.read(path, limit)
+    }
+
+    /// Returns the place that keeps the parsed inputs, if they may be read again.
+    fn parsed_files(&self) -> Option<&ParsedFiles> {
+        None
     }
 
     /// Returns what a path leads to.

@@ -64,6 +64,7 @@ pub use limits::MAX_BYTES;
 pub use module::files::{
     configuration_files, has_only_settings, import_blocks, is_configuration_file, is_override,
 };
+pub use module::parsed::ParsedFiles;
 pub use module::resource::Category;
 pub use moves::{Fate, Moves, parse_address};
 pub use own_settings::{OwnSetting, own_settings};

@@ -65,11 +65,13 @@ pub(crate) fn check_bytes(bytes: usize) -> Result<()> {
 
 pub(crate) fn check_elements(count: usize) -> Result<()> {
     if count > MAX_ELEMENTS {
-        return Err(Error::limit(format!(
-            "a value may have at most {MAX_ELEMENTS} elements"
-        )));
+        return Err(too_many_elements());
     }
     Ok(())
+}
+
+pub(crate) fn too_many_elements() -> Error {
+    Error::limit(format!("a value may have at most {MAX_ELEMENTS} elements"))
 }
 
 pub(crate) fn check_depth(depth: usize) -> Result<()> {

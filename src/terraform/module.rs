@@ -7,6 +7,7 @@ pub(crate) mod constraint;
 pub(crate) mod files;
 pub(crate) mod names;
 mod overrides;
+pub(crate) mod parsed;
 pub(crate) mod provider;
 pub(crate) mod provisioner;
 pub(crate) mod resource;

@@ -18,6 +18,7 @@ pub use file::{PlanOptions, Run, TestFile};
 pub(crate) use scenario::Scenario;
 pub use scope::{Outputs, Recorded};
 
+use crate::configuration::Assigned;
 use crate::configuration::{Configuration, Given, Locate, automatic_files, find_directory};
 use crate::dialect::Rules;
 use crate::error::{Error, Errors, Result};
@@ -150,7 +151,7 @@ impl Suite {
             .module
             .variables
             .iter()
-            .map(|it| scope.value_for(it).transpose())
+            .map(|it| scope.value_for(it).transpose().map(Assigned::now))
             .collect();
 
         // The modules of a helper are installed under its key.

@@ -18,8 +18,11 @@ use crate::types;
 use pravo_cue::builtin::quote_go;
 use pravo_model::Type;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use unicode_normalization::UnicodeNormalization;
+
+/// The number of elements from which a result is worth keeping for the next use of a value.
+const MIN_LARGE: usize = 32;
 
 /// The attributes of an object, or the elements of a map.
 pub(crate) type Entries = BTreeMap<String, Value>;
@@ -49,6 +52,8 @@ pub(crate) struct Collection<T> {
     /// The type of a list, a set or a map. That of a tuple or an object follows from its elements.
     declared: Option<Type>,
     summary: Summary,
+    /// The first type that it was converted to, with the result.
+    converted: OnceLock<Box<(Type, Value)>>,
 }
 
 /// The facts about all levels of a value, which would otherwise take a walk through it.
@@ -241,6 +246,7 @@ impl Value {
             elements,
             declared,
             summary,
+            converted: OnceLock::new(),
         }));
         Self { data, marks }
     }
@@ -259,6 +265,7 @@ impl Value {
             elements,
             declared,
             summary,
+            converted: OnceLock::new(),
         }))
         .into()
     }
@@ -376,6 +383,22 @@ impl Value {
 
     pub(crate) fn size(&self) -> Size {
         self.summary().size
+    }
+
+    /// Returns true if both are clones of one large collection, and have the same marks.
+    pub(crate) fn is_clone_of_large(&self, other: &Self) -> bool {
+        let slots = self.conversion().zip(other.conversion());
+        slots.is_some_and(|(own, other)| std::ptr::eq(own, other)) && self.marks == other.marks
+    }
+
+    /// Returns the place in which a large collection keeps a conversion for all its clones.
+    pub(crate) fn conversion(&self) -> Option<&OnceLock<Box<(Type, Self)>>> {
+        match &self.data {
+            _ if self.size().elements < MIN_LARGE => None,
+            Data::Sequence(sequence) => Some(&sequence.converted),
+            Data::Mapping(mapping) => Some(&mapping.converted),
+            _ => None,
+        }
     }
 
     fn summary(&self) -> Summary {

@@ -6,29 +6,49 @@ use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
 use crate::planner::results::PlanResults;
 use pravo_model::{Address, Record};
+use pravo_plan::order::Graph;
 use pravo_plan::{Action, Change, ChangeExtras, PlannedState, Reason, ReplaceOrder};
+use rustc_hash::FxHashMap;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// The sorted dependents of the declared nodes. Those with equal lists share one.
+pub(crate) struct Dependents<'a> {
+    graph: &'a Graph,
+    lists: FxHashMap<&'a [usize], Arc<[Address]>>,
+}
+
+impl<'a> Dependents<'a> {
+    pub(crate) fn new(graph: &'a ResourceGraph) -> Self {
+        Self {
+            graph: &graph.graph,
+            lists: FxHashMap::default(),
+        }
+    }
+
+    fn of(&mut self, index: usize) -> Arc<[Address]> {
+        let below = self.graph.downstream(index);
+        let list = self.lists.entry(below).or_insert_with(|| {
+            let mut list = Vec::from_iter(below.iter().map(|it| self.graph.address(*it).clone()));
+            list.sort();
+            list.into()
+        });
+        Arc::clone(list)
+    }
+}
 
 /// Returns the change of a declared node.
 pub(crate) fn declared_change(
     graph: &ResourceGraph,
     results: &PlanResults,
+    dependents: &mut Dependents<'_>,
     index: usize,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
     let record = results.records.at(index).map(|stored| &stored.value);
     let node = &graph.nodes[index];
     let address = node.decl.address.clone();
-
-    let mut dependents: Vec<Address> = graph
-        .graph
-        .downstream(index)
-        .iter()
-        .map(|down| graph.graph.address(*down).clone())
-        .collect();
-    dependents.sort();
 
     let order = order(graph, results, index, entry.action);
     let keeps_deposed = results.keeps_deposed.contains(&address);
@@ -53,7 +73,7 @@ pub(crate) fn declared_change(
         gone: entry.gone,
         removed: false,
         dependencies: node.dependencies.clone(),
-        dependents,
+        dependents: dependents.of(index),
         order,
         extras: ChangeExtras {
             requires_replace: entry.extras.requires_replace.clone(),
@@ -116,7 +136,7 @@ pub(super) fn removed_change(
         dependencies: record
             .map(|record| Arc::from(&*record.dependencies))
             .unwrap_or_default(),
-        dependents,
+        dependents: dependents.into(),
         order: ReplaceOrder::DeleteFirst,
         extras: ChangeExtras {
             sensitive_before: sensitive::recorded(record),

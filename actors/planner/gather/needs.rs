@@ -7,6 +7,7 @@ use crate::planner::results::PlanResults;
 use pravo_model::Address;
 use pravo_plan::ReplaceOrder;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
 /// part.
@@ -14,10 +15,13 @@ pub(super) fn find(
     graph: &ResourceGraph,
     results: &PlanResults,
     work: &PlannedWork,
-) -> BTreeMap<Address, Vec<Address>> {
-    let mut needs = BTreeMap::<Address, Vec<Address>>::new();
-    let mut add =
-        |node: &Address, need: &Address| needs.entry(node.clone()).or_default().push(need.clone());
+) -> BTreeMap<Address, Arc<[Address]>> {
+    // Most nodes need just their dependencies, and share that list with the graph.
+    let mut needs = BTreeMap::new();
+    let mut further = BTreeMap::<Address, Vec<Address>>::new();
+    let mut add = |node: &Address, need: &Address| {
+        further.entry(node.clone()).or_default().push(need.clone())
+    };
     let staying = work.changes.iter().filter(|change| !change.removed);
     let staying = Vec::from_iter(staying.filter_map(|change| graph.index(&change.address)));
     let read = work
@@ -34,8 +38,8 @@ pub(super) fn find(
     let mut groups = BTreeSet::new();
     for index in BTreeSet::from_iter(between.chain(read)) {
         let node = &graph.nodes[index];
-        for dependency in node.dependencies.iter() {
-            add(&node.decl.address, dependency);
+        if !node.dependencies.is_empty() {
+            needs.insert(node.decl.address.clone(), Arc::clone(&node.dependencies));
         }
         groups.extend(graph.graph.groups_before(index));
     }
@@ -84,6 +88,11 @@ pub(super) fn find(
         {
             add(&successor.address, &change.address);
         }
+    }
+
+    for (node, further) in further {
+        let all = needs.entry(node).or_default();
+        *all = all.iter().cloned().chain(further).collect();
     }
     needs
 }

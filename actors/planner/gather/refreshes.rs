@@ -9,6 +9,7 @@ use crate::writes::UnwrittenChanges;
 use pravo_model::{Mode, Record};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, PlannedState, Reason};
+use std::collections::BTreeSet;
 
 /// Marks their entries as mere refreshes, and lets the plan carry their records as accepted.
 pub(super) fn mark(unwritten: &UnwrittenChanges, results: &PlanResults, entries: &mut Entries) {
@@ -54,10 +55,8 @@ fn has_only_drifted(change: &Change) -> bool {
 /// Checks the differences that are not listed as reasons if a resource has another one.
 fn is_otherwise_current(record: &Record, change: &Change, state: &PlannedState) -> bool {
     let extras = &change.extras;
+    let was_sensitive = BTreeSet::from_iter(&extras.sensitive_before);
     *record.dependencies == *change.dependencies
         && record.extras.files == state.files
-        && extras
-            .sensitive
-            .iter()
-            .all(|it| extras.sensitive_before.contains(it))
+        && extras.sensitive.iter().all(|it| was_sensitive.contains(it))
 }

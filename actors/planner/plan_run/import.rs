@@ -191,7 +191,9 @@ impl PlanRun<'_> {
             Err(error) => Err(error),
             Ok(PlannedNode::Same { .. }) => Ok(None),
             Ok(PlannedNode::Entry(entry)) => {
-                let (change, _) = gather::declared_change(&graph, &self.results, index, *entry);
+                let dependents = &mut gather::Dependents::new(&graph);
+                let (change, _) =
+                    gather::declared_change(&graph, &self.results, dependents, index, *entry);
                 let mut changes = [change];
                 gather::mark(self.context, &self.results.records, &mut changes).await?;
                 let [change] = changes;

@@ -117,7 +117,7 @@ impl PlanRun<'_> {
             gone: record.gone,
             removed: graph.index(&record.addr).is_none(),
             dependencies: Arc::from(&*record.dependencies),
-            dependents: Vec::new(),
+            dependents: Arc::default(),
             order: ReplaceOrder::default(),
             extras: ChangeExtras {
                 sensitive_before: recorded_paths(record),

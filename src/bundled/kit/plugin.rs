@@ -335,7 +335,7 @@ impl Plugin {
     /// Fails if the type does not support that conversion.
     pub fn convert(&self, name: &str, from: &str, json: &[u8]) -> Result<Data, Faults> {
         let kind = self.resources.get(name).ok_or_else(|| unknown_type(name))?;
-        let recorded = serde_json::from_slice(json)
+        let recorded = pravo_model::json::from_slice(json)
             .map_err(|error| Fault::error("The recorded state is not JSON", error.to_string()))?;
         let object = kind.behaviour.convert(from, &recorded)?;
         let refusal = || Fault::error(format!("A {from} cannot become a {name}"), "");

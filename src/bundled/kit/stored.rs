@@ -11,7 +11,7 @@ use serde_json::Value;
 /// # Errors
 /// Fails if the JSON is not an object, or an attribute does not match its type.
 pub fn read(shape: &Shape, record: &[u8]) -> Result<Object, Faults> {
-    let mut value: Value = serde_json::from_slice(record).map_err(|error| {
+    let mut value: Value = pravo_model::json::from_slice(record).map_err(|error| {
         Fault::error(
             "The recorded state is not JSON",
             format!("Reading it failed: {error}."),

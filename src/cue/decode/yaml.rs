@@ -53,14 +53,27 @@ pub fn read(
     (trees, None)
 }
 
-/// Reads a text for another language of pravo, without giving its scalars a meaning. Returns all
-/// nodes and the index of each document's root, or the line of the first error.
+/// The reason why [`read_nodes`] has failed.
 #[doc(hidden)]
-pub fn read_nodes(text: &str) -> Result<(Vec<NodeKind>, Vec<usize>), usize> {
+pub enum ReadError {
+    /// The text has an error near this line.
+    Invalid(usize),
+    TooManyNodes,
+}
+
+/// Reads a text for another language of pravo, without giving its scalars a meaning. Returns all
+/// nodes, and the index of each document's root.
+#[doc(hidden)]
+pub fn read_nodes(text: &str, max_nodes: usize) -> Result<(Vec<NodeKind>, Vec<usize>), ReadError> {
     let mut reader = DocumentReader::new(text);
+    reader.max_nodes = max_nodes;
+
     let mut roots = Vec::new();
-    while let Some(root) = reader.document().map_err(|bad| bad.line.max(1))? {
-        roots.push(root);
+    while let Some(root) = reader.document().transpose() {
+        if reader.nodes.len() > max_nodes {
+            return Err(ReadError::TooManyNodes);
+        }
+        roots.push(root.map_err(|bad| ReadError::Invalid(bad.line.max(1)))?);
     }
     Ok((
         reader.nodes.into_iter().map(|node| node.kind).collect(),

@@ -17,7 +17,7 @@ const MAX_NAMED: usize = 30;
 
 /// Returns the addresses that a plan of Terraform changes.
 pub(super) fn changes_in(context: &Context, path: &Path) -> Result<HashSet<String>, Error> {
-    let plan = serde_json::from_str::<Value>(&context.read_text(path)?)
+    let plan = pravo_model::json::from_str::<Value>(&context.read_text(path)?)
         .ok()
         .filter(|it| it.get("planned_values").is_some());
     let plan = plan.ok_or_else(|| {

@@ -4,7 +4,7 @@ use super::Invocation;
 use pravo_actors::LocalExec;
 use pravo_model::Time;
 use pravo_model::meta::Dialect;
-use pravo_terraform::{FileKind, Host, Inputs};
+use pravo_terraform::{FileKind, Host, Inputs, ParsedFiles};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
 use std::path::PathBuf;
@@ -13,6 +13,10 @@ use std::sync::Arc;
 impl Host for Invocation {
     fn command_hints(&self) -> pravo_model::CommandHints {
         Self::command_hints(self)
+    }
+
+    fn parsed_files(&self) -> Option<&ParsedFiles> {
+        Some(&self.command_inputs.parsed)
     }
 
     fn root(&self) -> String {

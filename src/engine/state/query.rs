@@ -24,7 +24,7 @@ impl State {
         let mut resources = Map::new();
         for stored in records.values() {
             let record = &stored.value;
-            let mut value: Value = serde_json::from_str(&record.to_text())
+            let mut value: Value = pravo_model::json::from_str(&record.to_text())
                 .map_err(|error| format!("the record of {}: {error}", record.addr))?;
             value["attributes"] = plain_attributes(record, &mut schemas);
             resources.insert(record.addr.to_string(), value);

@@ -5,6 +5,7 @@ use super::instances::InstancesByBlock;
 use super::{File, Tfstate, check_format, path, repeats, unreadable};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::Dialect;
+use pravo_model::secret_search::SecretSearch;
 use pravo_model::terraform::{
     InstanceName, ProviderName, TAKEN_OVER, TfstateVersion, source, with_source,
 };
@@ -57,7 +58,7 @@ impl TfstateContents {
     /// Like [`TfstateContents::parse`], but marks nothing as sensitive that the file does not.
     pub(crate) fn parse_as_written(text: &str) -> Result<Self, String> {
         check_format(text)?;
-        let file: File = serde_json::from_str(text).map_err(unreadable)?;
+        let file: File = pravo_model::json::from_str(text).map_err(unreadable)?;
         let mut state = Tfstate::of_file(&file)?;
         let version = TfstateVersion {
             lineage: file.lineage.clone(),
@@ -220,30 +221,27 @@ impl TfstateContents {
 
         let distinct_in = |instances: &[Address]| {
             let all = instances.iter().filter_map(|it| own.get(it)).flatten();
-            BTreeSet::from_iter(
-                all.map(String::as_str)
-                    .filter(|it| repeats::is_distinct(it)),
-            )
+            SecretSearch::new(all.filter(|it| repeats::is_distinct(it)))
         };
         let instances = InstancesByBlock::of(self.names.values());
-        let of_block: HashMap<&String, BTreeSet<&str>> = instances
+        let of_block: HashMap<&String, SecretSearch> = instances
             .iter()
             .map(|(block, instances)| (block, distinct_in(instances)))
+            .filter(|(_, search)| !search.is_empty())
             .collect();
 
         for (address, record) in &mut self.records {
+            let of_record = own.get(address).map(SecretSearch::new);
             let used = self.used_blocks[address].iter();
-            let mut secrets =
-                BTreeSet::from_iter(used.filter_map(|it| of_block.get(it)).flatten().copied());
-            secrets.extend(own.get(address).into_iter().flatten().map(String::as_str));
+            let secrets = Vec::from_iter(used.filter_map(|it| of_block.get(it)).chain(&of_record));
             if !secrets.is_empty() {
                 repeats::mark(record, &secrets);
             }
         }
 
-        let all = BTreeSet::from_iter(own.values().flatten().map(String::as_str));
+        let all = SecretSearch::new(own.values().flatten());
         for output in self.outputs.0.values_mut() {
-            output.sensitive |= repeats::is_in(&output.value, &all);
+            output.sensitive |= repeats::is_in(&output.value, &[&all]);
         }
     }
 

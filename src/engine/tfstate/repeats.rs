@@ -3,15 +3,10 @@
 //! No schema is at hand during a take-over, so the search goes by text. The first apply marks each
 //! record again, by the flow of values.
 
-use pravo_model::{AttributePath, PathStep, Record};
+use pravo_model::secret_search::{MIN_EQUAL_BYTES, MIN_INFIX_BYTES, SecretSearch};
+use pravo_model::{AttributePath, PathSet, PathStep, Record};
 use serde_json::Value;
 use std::collections::BTreeSet;
-
-/// The length in bytes from which a secret is found in a string that equals it.
-const MIN_EQUAL_BYTES: usize = 4;
-
-/// The length in bytes from which it is also found inside a longer string, or in another record.
-const MIN_INFIX_BYTES: usize = 8;
 
 /// Returns the strings in the parts that a record marks as sensitive.
 pub(super) fn secrets_of(record: &Record) -> BTreeSet<String> {
@@ -42,7 +37,7 @@ pub(super) fn is_distinct(secret: &str) -> bool {
 }
 
 /// Marks the parts of a record that hold one of these secrets.
-pub(super) fn mark(record: &mut Record, secrets: &BTreeSet<&str>) {
+pub(super) fn mark(record: &mut Record, secrets: &[&SecretSearch]) {
     let mut found = Vec::new();
     find(
         &record.attributes.value(),
@@ -51,14 +46,14 @@ pub(super) fn mark(record: &mut Record, secrets: &BTreeSet<&str>) {
         &mut found,
     );
 
-    let marked = Vec::from_iter(
+    let marked = PathSet::from_iter(
         record
             .extras
             .sensitive
             .iter()
             .filter_map(|it| AttributePath::parse(it)),
     );
-    found.retain(|path| !marked.iter().any(|known| leads_to(known, path)));
+    found.retain(|path| !marked.covers(path));
     record
         .extras
         .sensitive
@@ -66,9 +61,9 @@ pub(super) fn mark(record: &mut Record, secrets: &BTreeSet<&str>) {
 }
 
 /// Returns true if a value holds one of these secrets, in a string or in a key.
-pub(super) fn is_in(value: &Value, secrets: &BTreeSet<&str>) -> bool {
+pub(super) fn is_in(value: &Value, secrets: &[&SecretSearch]) -> bool {
     match untyped(value) {
-        Value::String(text) => holds(text, secrets),
+        Value::String(text) => secrets.iter().any(|it| it.is_in(text)),
         Value::Array(items) => items.iter().any(|it| is_in(it, secrets)),
         Value::Object(fields) => fields
             .iter()
@@ -81,7 +76,7 @@ pub(super) fn is_in(value: &Value, secrets: &BTreeSet<&str>) -> bool {
 fn find(
     value: &Value,
     at: &AttributePath,
-    secrets: &BTreeSet<&str>,
+    secrets: &[&SecretSearch],
     found: &mut Vec<AttributePath>,
 ) {
     match untyped(value) {
@@ -102,15 +97,8 @@ fn find(
     }
 }
 
-fn holds(text: &str, secrets: &BTreeSet<&str>) -> bool {
-    secrets.contains(text)
-        || secrets
-            .iter()
-            .any(|it| is_distinct(it) && text.contains(it))
-}
-
-fn is_in_key(key: &str, secrets: &BTreeSet<&str>) -> bool {
-    is_distinct(key) && holds(key, secrets)
+fn is_in_key(key: &str, secrets: &[&SecretSearch]) -> bool {
+    secrets.iter().any(|it| it.is_in_key(key))
 }
 
 fn add_strings(value: &Value, found: &mut BTreeSet<String>) {
@@ -138,16 +126,4 @@ fn is_type(value: &Value) -> bool {
         Value::Array(_) => matches!(name, "list" | "set" | "map" | "object" | "tuple"),
         _ => matches!(name, "string" | "number" | "bool"),
     }
-}
-
-/// Returns true if `other` begins with `path`. An attribute equals a key of the same name.
-fn leads_to(path: &AttributePath, other: &AttributePath) -> bool {
-    let is_same = |pair| match pair {
-        (
-            &(PathStep::Attribute(ref one) | PathStep::Key(ref one)),
-            &(PathStep::Attribute(ref other) | PathStep::Key(ref other)),
-        ) => one == other,
-        (one, other) => one == other,
-    };
-    path.0.len() <= other.0.len() && path.0.iter().zip(&other.0).all(is_same)
 }

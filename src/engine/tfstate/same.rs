@@ -32,7 +32,7 @@ fn take_marks(object: &mut Value) -> Vec<Value> {
 
 /// Returns the outputs and the objects, each by a text that names it.
 fn contents(text: &str) -> Option<BTreeMap<String, Value>> {
-    let mut file: Map<String, Value> = serde_json::from_str(text).ok()?;
+    let mut file: Map<String, Value> = pravo_model::json::from_str(text).ok()?;
     let mut found = BTreeMap::new();
 
     if let Some(Value::Object(outputs)) = file.remove("outputs") {

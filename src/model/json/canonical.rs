@@ -45,21 +45,10 @@ pub(crate) fn compact(value: Value) -> String {
 }
 
 /// Returns the nesting depth of a JSON text, which must be well-formed.
-pub fn depth(text: &str) -> usize {
+pub fn depth(text: &[u8]) -> usize {
     let (mut now, mut most) = (0_usize, 0);
-    let (mut quoted, mut escaped) = (false, false);
-    for byte in text.bytes() {
-        if quoted {
-            match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => quoted = false,
-                _ => {}
-            }
-            continue;
-        }
+    for byte in outside_strings(text) {
         match byte {
-            b'"' => quoted = true,
             b'{' | b'[' => {
                 now += 1;
                 most = most.max(now);
@@ -69,4 +58,30 @@ pub fn depth(text: &str) -> usize {
         }
     }
     most
+}
+
+/// Returns the number of elements in all arrays and objects of a JSON text, without parsing it.
+pub fn elements(text: &str) -> usize {
+    let (mut count, mut last) = (0, b' ');
+    for byte in outside_strings(text.as_bytes()).filter(|it| !it.is_ascii_whitespace()) {
+        let is_first = matches!(last, b'{' | b'[') && !matches!(byte, b'}' | b']');
+        count += usize::from(is_first || byte == b',');
+        last = byte;
+    }
+    count
+}
+
+/// Returns the bytes of a JSON text, with only the opening quote for each string.
+fn outside_strings(text: &[u8]) -> impl Iterator<Item = u8> {
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    text.iter().copied().filter(move |byte| {
+        let was_quoted = is_quoted;
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = is_quoted,
+            b'"' => is_quoted = !is_quoted,
+            _ => {}
+        }
+        !was_quoted
+    })
 }

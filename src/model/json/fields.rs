@@ -1,6 +1,6 @@
 //! Reads and writes stored objects field by field, preserving unknown fields.
 
-use super::{MAX_DEPTH, canonical, is_deeper, pretty};
+use super::{MAX_DEPTH, MAX_TEXT_DEPTH, canonical, is_deeper, pretty};
 use crate::Name;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -25,7 +25,7 @@ impl<'a> Fields<'a> {
         }
         let fields: Self =
             serde_json::from_str(text).map_err(|error| format!("is not a JSON object: {error}"))?;
-        if is_deeper(text, MAX_DEPTH + 10) {
+        if is_deeper(text.as_bytes(), MAX_TEXT_DEPTH) {
             return Err(format!("is nested more than {MAX_DEPTH} levels deep"));
         }
         Ok(fields)
@@ -48,7 +48,7 @@ impl<'a> Fields<'a> {
         let Some(raw) = self.raw(name) else {
             return Ok(None);
         };
-        serde_json::from_str(raw).map_err(|error| format!("has a wrong field {name:?}: {error}"))
+        super::from_str(raw).map_err(|error| format!("has a wrong field {name:?}: {error}"))
     }
 
     /// Takes the JSON text of a field that may be absent.
@@ -61,9 +61,7 @@ impl<'a> Fields<'a> {
     pub fn rest(self) -> Map<String, Value> {
         let fields = self.0.into_iter();
         fields
-            .filter_map(|(key, raw)| {
-                Some((key.into_owned(), serde_json::from_str(raw.get()).ok()?))
-            })
+            .filter_map(|(key, raw)| Some((key.into_owned(), super::from_str(raw.get()).ok()?)))
             .collect()
     }
 }

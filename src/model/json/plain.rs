@@ -8,7 +8,7 @@ use serde_json::Value;
 /// Converts a value to JSON, for outputs.
 ///
 /// # Errors
-/// Fails if it contains an unknown value or is nested more than 100 levels deep.
+/// Fails if it contains an unknown value or is nested too deeply.
 pub fn to_plain(data: &Data) -> Result<Value, Error> {
     write(data, MAX_DEPTH)
 }
@@ -40,7 +40,7 @@ fn write(data: &Data, levels: usize) -> Result<Value, Error> {
 /// Converts JSON to a value: arrays become lists, and objects become maps.
 ///
 /// # Errors
-/// Fails if an exponent is above 5000, or the value is nested more than 100 levels deep.
+/// Fails if an exponent is above 5000, or the value is nested too deeply.
 pub fn from_plain(value: &Value) -> Result<Data, Error> {
     read(value, MAX_DEPTH + 10)
 }
@@ -75,7 +75,7 @@ fn read(value: &Value, levels: usize) -> Result<Data, Error> {
 /// Infers the type of a value: a list is a tuple, a map is an object, and null is dynamic.
 ///
 /// # Errors
-/// Fails if it contains an unknown value or is nested more than 100 levels deep.
+/// Fails if it contains an unknown value or is nested too deeply.
 pub fn infer_type(data: &Data) -> Result<Type, Error> {
     infer(data, MAX_DEPTH)
 }

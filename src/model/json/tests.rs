@@ -269,3 +269,15 @@ proptest! {
         let _ = from_json(&value, &Type::List(Box::new(Type::Number)));
     }
 }
+
+#[test]
+fn elements_are_counted_at_all_levels_and_not_in_strings() {
+    for (text, count) in [
+        ("1", 0),
+        ("[ ]", 0),
+        (r#"["a,\"[b"]"#, 1),
+        (r#"{"a": [1, [], {}], "b": {"c": "\\"}}"#, 6),
+    ] {
+        assert_eq!(super::elements(text), count, "{text}");
+    }
+}

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 /// texts.
 ///
 /// # Errors
-/// Fails if a value is unknown, does not match its type, or is nested more than 100 levels deep.
+/// Fails if a value is unknown, does not match its type, or is nested too deeply.
 pub fn to_json(data: &Data, kind: &Type) -> Result<Value, Error> {
     encode(data, kind, MAX_DEPTH)
 }

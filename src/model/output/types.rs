@@ -9,7 +9,7 @@ pub(super) fn is_worth_recording(kind: &Type) -> bool {
         kind,
         Type::Bool | Type::Number | Type::String | Type::Dynamic
     );
-    !is_primitive && !is_deeper(&type_to_json(kind).to_string(), MAX_DEPTH)
+    !is_primitive && !is_deeper(type_to_json(kind).to_string().as_bytes(), MAX_DEPTH)
 }
 
 pub(super) fn conforms(value: &Value, kind: &Type) -> bool {

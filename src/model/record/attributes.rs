@@ -21,7 +21,7 @@ impl Attributes {
     /// Converts a provider's result, using the implied type of its schema.
     ///
     /// # Errors
-    /// Fails if a value is unknown, does not fit the type, or is nested more than 100 levels deep.
+    /// Fails if a value is unknown, does not fit the type, or is nested too deeply.
     pub fn from_data(data: &Data, kind: &Type) -> Result<Self, json::Error> {
         match json::to_json(data, kind)? {
             value @ Value::Object(_) => Ok(Self(json::compact(value).into())),
@@ -34,8 +34,7 @@ impl Attributes {
     /// # Errors
     /// Fails if the text is invalid.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let raw: &RawValue =
-            serde_json::from_str(text).map_err(|e| format!("is not valid JSON: {e}"))?;
+        let raw: &RawValue = json::from_str(text).map_err(|e| format!("is not valid JSON: {e}"))?;
         Self::check(raw.get())
     }
 
@@ -48,7 +47,7 @@ impl Attributes {
         if !text.starts_with('{') {
             return Err("is not an object".to_owned());
         }
-        if json::is_deeper(text, MAX_DEPTH) {
+        if json::is_deeper(text.as_bytes(), json::MAX_TEXT_DEPTH) {
             return Err(format!("is nested more than {MAX_DEPTH} levels deep"));
         }
         Ok(Self(text.into()))
@@ -56,7 +55,7 @@ impl Attributes {
 
     /// Returns the attributes as a JSON object in canonical form.
     pub fn value(&self) -> Value {
-        let value = serde_json::from_str(&self.0).expect("the text was checked when it was taken");
+        let value = json::from_str(&self.0).expect("the text was checked when it was taken");
         json::canonical(value)
     }
 
@@ -70,8 +69,7 @@ impl Attributes {
         if let Some(data) = json::from_text(&self.0, kind) {
             return Ok(data);
         }
-        let value: Value =
-            serde_json::from_str(&self.0).expect("the text was checked when it was taken");
+        let value: Value = json::from_str(&self.0).expect("the text was checked when it was taken");
         json::from_json(&value, kind)
     }
 

@@ -24,6 +24,12 @@ const SAVED: &str = r#"{
 fn a_change_of_an_earlier_release_keeps_all_its_fields() {
     let change: Change = serde_json::from_str(SAVED).unwrap();
     assert_eq!(change.extras.requires_replace[0].to_string(), "disks[2]");
-    let saved: Value = serde_json::from_str(SAVED).unwrap();
+    assert_eq!(change.dependencies[0].as_str(), "b");
+    assert_eq!(change.dependents[0].as_str(), "c");
+
+    // The edges are written into the table of the file.
+    let mut saved: Value = serde_json::from_str(SAVED).unwrap();
+    let fields = saved.as_object_mut().unwrap();
+    fields.retain(|name, _| !name.starts_with("depend"));
     assert_eq!(serde_json::to_value(&change).unwrap(), saved);
 }

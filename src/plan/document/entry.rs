@@ -42,9 +42,9 @@ pub(super) struct Entry<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     applied: Option<&'a TransactionId>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    dependencies: &'a [Address],
+    pub(super) dependencies: &'a [Address],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    dependents: &'a [Address],
+    pub(super) dependents: &'a [Address],
     #[serde(skip_serializing_if = "Option::is_none")]
     moved_from: Option<&'a Address>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -43,7 +43,7 @@ fn created() -> Change {
         gone: false,
         removed: false,
         dependencies: [address("ports.a")].into(),
-        dependents: vec![],
+        dependents: [].into(),
         order: ReplaceOrder::DeleteFirst,
         extras: Default::default(),
     }

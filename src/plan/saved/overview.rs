@@ -1,7 +1,8 @@
 //! The fields of a plan file that other programs may read. pravo regenerates them on every write.
 
 use super::SavedPlanData;
-use crate::{EntryFilter, PlanProvider, document};
+use crate::PlanProvider;
+use crate::document::{Document, EntryFilter, SecretHandling, Tags};
 use pravo_model::{Address, Revision, TransactionId};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -9,13 +10,13 @@ use std::collections::BTreeMap;
 
 #[derive(Serialize)]
 pub(super) struct Overview<'a> {
-    document: Value,
+    document: Document<'a>,
     created: &'a str,
     command: &'a str,
     actor: Option<&'a str>,
     user: Option<&'a str>,
     host: Option<&'a str>,
-    tags: Value,
+    tags: Tags<'a>,
     lineage: &'a str,
     fingerprint: &'a str,
     files: &'a BTreeMap<String, String>,
@@ -23,7 +24,6 @@ pub(super) struct Overview<'a> {
     options: Value,
     expects: &'a BTreeMap<Address, Revision>,
     reads: &'a BTreeMap<Address, Revision>,
-    needs: &'a BTreeMap<Address, Vec<Address>>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     applied: BTreeMap<&'a Address, &'a TransactionId>,
 }
@@ -31,14 +31,14 @@ pub(super) struct Overview<'a> {
 impl<'a> Overview<'a> {
     pub(super) fn of(SavedPlanData { plan, inputs, .. }: &'a SavedPlanData) -> Self {
         let (header, changes) = (&plan.header, plan.changes.iter());
-        let document = document(plan, EntryFilter::Planned);
+        let document = Document::new(plan, EntryFilter::Planned, SecretHandling::Kept);
         Self {
             created: &header.created,
             command: &header.command,
             actor: header.actor.as_deref(),
             user: header.user.as_deref(),
             host: header.host.as_deref(),
-            tags: document["tags"].clone(),
+            tags: document.tags,
             lineage: &header.lineage,
             fingerprint: &header.fingerprint,
             files: &inputs.files,
@@ -46,11 +46,10 @@ impl<'a> Overview<'a> {
             options: json!({"mode": header.mode, "refresh": header.refresh}),
             expects: &plan.expects,
             reads: &plan.reads,
-            needs: &plan.needs,
             applied: changes
                 .filter_map(|c| Some((&c.address, c.extras.applied.as_ref()?)))
                 .collect(),
-            document,
+            document: document.without_edges(),
         }
     }
 }

@@ -55,10 +55,12 @@ fn must_be_named(change: &Change) -> bool {
 }
 
 /// Returns the edges with their directions turned around.
-pub fn reversed(edges: &BTreeMap<Address, Vec<Address>>) -> BTreeMap<Address, Vec<Address>> {
+pub fn reversed(
+    edges: &BTreeMap<Address, impl AsRef<[Address]>>,
+) -> BTreeMap<Address, Vec<Address>> {
     let mut turned = BTreeMap::<Address, Vec<Address>>::new();
     for (from, all) in edges {
-        for to in all {
+        for to in all.as_ref() {
             turned.entry(to.clone()).or_default().push(from.clone());
         }
     }
@@ -66,14 +68,17 @@ pub fn reversed(edges: &BTreeMap<Address, Vec<Address>>) -> BTreeMap<Address, Ve
 }
 
 /// Returns these nodes and all that the edges lead to.
-pub fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Address>>) -> Nodes<'a> {
+pub fn closure<'a>(
+    mut found: Nodes<'a>,
+    edges: &'a BTreeMap<Address, impl AsRef<[Address]>>,
+) -> Nodes<'a> {
     let mut open: Vec<&Address> = found.iter().copied().collect();
     while let Some(node) = open.pop() {
         open.extend(
             edges
                 .get(node)
                 .into_iter()
-                .flatten()
+                .flat_map(AsRef::as_ref)
                 .filter(|next| found.insert(next)),
         );
     }

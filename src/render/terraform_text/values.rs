@@ -64,10 +64,11 @@ fn write_attributes<'a>(
         .max()
         .unwrap_or(0);
 
+    let is_counting = counts_unchanged(differ, whole, slot);
     let mut hidden = 0;
     for ((name, pair), label) in attributes.iter().zip(labels) {
         let is_identifying = !is_typed_map && IDENTIFYING.contains(name);
-        if is_left_out(differ, whole, *pair, slot) && !is_identifying {
+        if is_counting && pair.glyph() == Glyph::None && !is_identifying {
             hidden += 1;
             continue;
         }
@@ -103,6 +104,7 @@ fn write_blocks<'a>(
         }
     };
 
+    let is_counting = counts_unchanged(differ, whole, slot);
     let mut hidden = 0;
     for (name, all) in blocks {
         let outer = Slot {
@@ -115,7 +117,7 @@ fn write_blocks<'a>(
 
         let mut is_first = true;
         for block in blocks_in(*all, name, outer) {
-            if is_left_out(differ, whole, block.pair, slot) {
+            if is_counting && block.pair.glyph() == Glyph::None {
                 hidden += 1;
                 continue;
             }
@@ -188,10 +190,9 @@ fn blocks_in<'a>(all: Pair<'a>, name: &str, slot: Slot<'_, 'a>) -> Vec<Nested<'a
     }
 }
 
-/// Returns true if a part is only counted: it is unchanged, and stands beside a change.
-fn is_left_out(differ: &Differ, whole: Pair<'_>, part: Pair<'_>, slot: Slot<'_, '_>) -> bool {
-    let is_beside_change = whole.glyph() != Glyph::None || slot.path == TOP;
-    !differ.verbose && is_beside_change && part.glyph() == Glyph::None
+/// Returns true if the unchanged parts of a value are only counted, as they stand beside a change.
+fn counts_unchanged(differ: &Differ, whole: Pair<'_>, slot: Slot<'_, '_>) -> bool {
+    !differ.verbose && (slot.path == TOP || whole.glyph() != Glyph::None)
 }
 
 fn note_hidden(differ: &mut Differ, count: usize, noun: &str, depth: usize) {
@@ -372,10 +373,11 @@ fn list<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
             .is_some_and(|it| it.1.glyph() != Glyph::None)
     };
 
+    let is_counting = counts_unchanged(differ, pair, slot);
     let mut hidden = 0;
     for (at, (index, element)) in elements.iter().enumerate() {
         let is_context = is_changed(at + 1) || at.checked_sub(1).is_some_and(is_changed);
-        if is_left_out(differ, pair, *element, slot) && (slot.shape.is_set() || !is_context) {
+        if is_counting && !is_changed(at) && (slot.shape.is_set() || !is_context) {
             hidden += 1;
             continue;
         }

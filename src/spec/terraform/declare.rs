@@ -59,10 +59,7 @@ impl Folder {
                 .map(|it| found.addresses(&it.edges.nodes))
                 .collect(),
             nodes: found.node_declarations(),
-            dependencies: found
-                .recorded()
-                .map(|it| found.dependencies(&it.edges))
-                .collect(),
+            dependencies: found.dependencies(),
             ephemerals: found.ephemeral_declarations(),
             needs: found.needs(),
             open: self.containers(&found),
@@ -184,10 +181,20 @@ impl Numbered {
         addresses
     }
 
-    fn dependencies(&self, edges: &Edges) -> Vec<u32> {
-        self.sorted(&edges.nodes)
-            .map(|node| self.indexes[node] as u32)
-            .collect()
+    /// Returns the dependencies of each node. Many have the same, which are sorted only once.
+    fn dependencies(&self) -> Vec<Vec<u32>> {
+        let mut lists = FxHashMap::<_, Vec<u32>>::default();
+        let of_node = |node: &Node| {
+            let list = lists
+                .entry(node.edges.nodes.clone())
+                .or_insert_with_key(|nodes| {
+                    self.sorted(nodes)
+                        .map(|it| self.indexes[it] as u32)
+                        .collect()
+                });
+            list.clone()
+        };
+        self.recorded().map(of_node).collect()
     }
 
     fn needs(&self) -> Needs {

@@ -95,6 +95,10 @@ impl Host for Watched {
         Ok(bytes)
     }
 
+    fn parsed_files(&self) -> Option<&pravo_terraform::ParsedFiles> {
+        self.inner.parsed_files()
+    }
+
     fn kind(&self, path: &str) -> io::Result<FileKind> {
         self.inner.kind(path)
     }

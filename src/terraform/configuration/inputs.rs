@@ -14,7 +14,7 @@ use pravo_model::meta::Dialect;
 use pravo_model::{Data, Diagnostic, Time, Type};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 /// The inputs of an evaluation, other than files and environment variables.
 #[derive(Clone)]
@@ -70,6 +70,27 @@ impl Given {
     }
 }
 
+/// The value of a variable of the root. It is computed when it is first needed, since most reads of
+/// a root only look for its state.
+#[derive(Clone)]
+pub(crate) struct Assigned(Arc<LazyLock<Result<Value>, Compute>>);
+
+type Compute = Box<dyn FnOnce() -> Result<Value> + Send>;
+
+impl Assigned {
+    fn later(compute: impl FnOnce() -> Result<Value> + Send + 'static) -> Self {
+        Self(Arc::new(LazyLock::new(Box::new(compute))))
+    }
+
+    pub(crate) fn now(value: Result<Value>) -> Self {
+        Self::later(|| value)
+    }
+
+    pub(crate) fn get(&self) -> Result<Value> {
+        LazyLock::force(&self.0).clone()
+    }
+}
+
 impl Configuration {
     /// Assigns values from the environment, the `.tfvars` files and the flags. The later one wins.
     pub(super) fn assign_variables(&mut self) -> Result<()> {
@@ -77,7 +98,7 @@ impl Configuration {
         let from_files = self.collect(&automatic_files(&*self.host, ".")?)?;
         let from_flags = self.collect(&self.inputs.assignments.clone())?;
 
-        for variable in &root.variables {
+        for (index, variable) in root.variables.iter().enumerate() {
             let name = format!("TF_VAR_{}", variable.name);
             let from_environment = self
                 .host
@@ -90,9 +111,13 @@ impl Configuration {
 
             let value = match &self.inputs.planned_values {
                 Some(planned) if !variable.marks.ephemeral => {
-                    Some(as_planned(variable, planned.get(&variable.name), from_flag))
+                    let value = as_planned(variable, planned.get(&variable.name), from_flag);
+                    Some(Assigned::now(value))
                 }
-                _ => given.map(|it| it.value_for(variable)),
+                _ => given.cloned().map(|given| {
+                    let root = Arc::clone(&root);
+                    Assigned::later(move || given.value_for(&root.variables[index]))
+                }),
             };
             self.values.push(value);
             self.value_files
@@ -147,9 +172,10 @@ impl Configuration {
 
     /// Returns the value of a variable of the root, which is unknown if it has none.
     pub(crate) fn root_value(&self, index: usize) -> Result<Value> {
-        self.values[index]
-            .clone()
-            .unwrap_or_else(|| Ok(self.text(ROOT).variables[index].fallback()))
+        match &self.values[index] {
+            Some(value) => value.get(),
+            None => Ok(self.text(ROOT).variables[index].fallback()),
+        }
     }
 
     /// Checks that each variable of the root has a value.
@@ -256,7 +282,7 @@ impl Configuration {
             if let Some(value) = value
                 && !variable.marks.ephemeral
             {
-                let data = to_data(&value.clone()?, &Type::Dynamic)
+                let data = to_data(&value.get()?, &Type::Dynamic)
                     .map_err(|error| error.at(variable.span.clone()))?;
                 given.insert(variable.name.clone(), data);
             }

@@ -4,7 +4,7 @@ use super::Evaluation;
 use super::frame::Frame;
 use crate::configuration::{Configuration, ROOT};
 use crate::convert::{convert, require};
-use crate::data::mark_at;
+use crate::data::mark_all;
 use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::expression::references::Key;
@@ -109,10 +109,8 @@ impl Evaluation {
             return Ok(Vec::new());
         };
 
-        let mut object = self.object_from(subject.address, subject.block, subject.object)?;
-        for path in subject.sensitive {
-            object = mark_at(&object, &path.0, Marks::SENSITIVE);
-        }
+        let object = self.object_from(subject.address, subject.block, subject.object)?;
+        let object = mark_all(&object, subject.sensitive, Marks::SENSITIVE);
         commands(
             provisioners,
             ProvisionerPhase::Destroy,

@@ -6,7 +6,7 @@
 use super::Evaluation;
 use super::cells::Cell;
 use super::frame::Frame;
-use crate::data::{from_data, mark_at, to_plain};
+use crate::data::{from_data, mark_each, to_plain};
 use crate::error::{Error, Result};
 use crate::expression::Evaluator;
 use crate::host::RemoteState;
@@ -62,11 +62,10 @@ impl Evaluation {
     pub(super) fn remote_arguments(&self, node: usize) -> Result<Value> {
         let config =
             self.decode_node(node, &mut Evaluator::new(Some(&Frame::of_node(self, node))))?;
-        let mut written = from_data(&config.data, &self.linked_of(node).schema.kind)?;
-        for (path, marks) in config.marks() {
-            written = mark_at(&written, &path.0, marks);
-        }
-        Ok(written)
+        let written = from_data(&config.data, &self.linked_of(node).schema.kind)?;
+        let marks = config.marks();
+        let paths = marks.iter().map(|(path, marks)| (&*path.0, *marks));
+        Ok(mark_each(&written, paths.collect()))
     }
 
     fn remote_outputs(&self, node: usize, arguments: &Entries) -> Result<Value> {

@@ -3,10 +3,12 @@
 
 use super::{ANY, STRING, Table};
 use crate::error::{Error, Result};
+use crate::limits::check_elements;
 use crate::number::Number;
 use crate::value::{Data, Value};
 use pravo_model::Type;
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 pub(super) fn define(table: &mut Table) {
     table
@@ -75,11 +77,15 @@ fn opening(value: &Value) -> Option<&'static str> {
 /// its fallback for a file that has always worked.
 pub(crate) fn decode(text: &str) -> Result<Value> {
     let mut values = serde_json::Deserializer::from_str(text).into_iter();
-    let document = match values.next() {
+    let first: serde_json::Result<&RawValue> = match values.next() {
         Some(Ok(first)) if ends_document(&text[values.byte_offset()..]) => Ok(first),
         _ => serde_json::from_str(text),
     };
-    from_json(document.map_err(|error| Error::invalid(format!("this is not valid JSON: {error}")))?)
+    let invalid = |error| Error::invalid(format!("this is not valid JSON: {error}"));
+
+    let document = first.map_err(invalid)?.get();
+    check_elements(pravo_model::json::elements(document))?;
+    from_json(serde_json::from_str(document).map_err(invalid)?)
 }
 
 fn ends_document(rest: &str) -> bool {

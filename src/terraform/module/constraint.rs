@@ -10,11 +10,15 @@ use crate::value::{Data, Entries, Value};
 use pravo_hcl::{Entry, Expr, Kind};
 use pravo_model::Type;
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 #[derive(Clone)]
 pub(crate) struct Constraint {
     pub(super) kind: Type,
     inner: Inner,
+    /// The last large value that got its defaults, with the result. The instances of a module are
+    /// often given the same one.
+    last_filled: Arc<Mutex<Option<[Value; 2]>>>,
 }
 
 /// The constraints inside a constraint.
@@ -31,14 +35,19 @@ enum Inner {
 
 impl From<Type> for Constraint {
     fn from(kind: Type) -> Self {
-        Self {
-            kind,
-            inner: Inner::Nothing,
-        }
+        Self::new(kind, Inner::Nothing)
     }
 }
 
 impl Constraint {
+    fn new(kind: Type, inner: Inner) -> Self {
+        Self {
+            kind,
+            inner,
+            last_filled: Arc::default(),
+        }
+    }
+
     /// Takes the argument `type` out of a body.
     pub(super) fn take(body: &mut Body) -> Result<Option<Self>> {
         body.take("type").map(Self::of).transpose()
@@ -64,8 +73,21 @@ impl Constraint {
     }
 
     fn with_defaults(&self, value: &Value) -> Value {
+        if value.has_unknown_shape() || !self.has_defaults() {
+            return value.clone();
+        }
+        if value.conversion().is_none() {
+            return self.fill(value);
+        }
+
+        let last = self.last_filled.lock();
+        let mut last = last.unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|[given, _]| !given.is_clone_of_large(value));
+        last.get_or_insert_with(|| [value.clone(), self.fill(value)])[1].clone()
+    }
+
+    fn fill(&self, value: &Value) -> Value {
         let filled = match (&self.inner, value.data()) {
-            _ if value.has_unknown_shape() || !self.has_defaults() => value.clone(),
             (Inner::Element(element), Data::Sequence(sequence)) => Value::tuple(
                 sequence
                     .elements
@@ -141,10 +163,10 @@ impl Reader<'_> {
                     .iter()
                     .map(|(item, _)| self.constraint(item))
                     .collect::<Result<_>>()?;
-                Ok(Constraint {
-                    kind: Type::Tuple(each.iter().map(|it| it.kind.clone()).collect()),
-                    inner: Inner::Items(each),
-                })
+                Ok(Constraint::new(
+                    Type::Tuple(each.iter().map(|it| it.kind.clone()).collect()),
+                    Inner::Items(each),
+                ))
             }
             _ => Err(self.no_type(expr)),
         }
@@ -152,10 +174,10 @@ impl Reader<'_> {
 
     fn collection(&self, make: fn(Type) -> Type, element: &Expr) -> Result<Constraint> {
         let element = self.constraint(element)?;
-        Ok(Constraint {
-            kind: make(element.kind.clone()),
-            inner: Inner::Element(element.into()),
-        })
+        Ok(Constraint::new(
+            make(element.kind.clone()),
+            Inner::Element(element.into()),
+        ))
     }
 
     fn object(&self, entries: &[Entry]) -> Result<Constraint> {
@@ -189,10 +211,10 @@ impl Reader<'_> {
         let kinds = each
             .iter()
             .map(|(name, it)| (name.clone(), it.kind.clone()));
-        Ok(Constraint {
-            kind: Type::Object(kinds.collect(), optional),
-            inner: Inner::Attributes { each, defaults },
-        })
+        Ok(Constraint::new(
+            Type::Object(kinds.collect(), optional),
+            Inner::Attributes { each, defaults },
+        ))
     }
 
     fn no_type(&self, expr: &Expr) -> Error {

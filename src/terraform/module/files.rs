@@ -165,7 +165,14 @@ pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
         .map_err(|error| Error::invalid(format!("cannot read {path}: {error}")))?;
     check_bytes(bytes.len()).map_err(|error| error.about(path))?;
 
-    let text = String::from_utf8_lossy(&bytes);
+    match host.parsed_files() {
+        Some(parsed) => parsed.get(path, bytes, |bytes| parse_bytes(path, bytes)),
+        None => parse_bytes(path, &bytes),
+    }
+}
+
+fn parse_bytes(path: &str, bytes: &[u8]) -> Result<Body> {
+    let text = String::from_utf8_lossy(bytes);
     let source = Source::new(path, &text);
     if matches!(text, Cow::Owned(_)) && !is_damage_in_comments(&source) {
         return Err(Error::invalid(format!("{path} is not UTF-8")).with_help("save it as UTF-8"));

@@ -70,7 +70,8 @@ impl Configuration {
     pub fn given_secrets(&self) -> Vec<String> {
         let is_secret = |value: &Value| !value.all_marks().is_empty();
         let variables = self.text(ROOT).variables.iter().zip(&self.values);
-        let given = variables.filter(|(_, it)| matches!(it, Some(Ok(value)) if is_secret(value)));
+        let given =
+            variables.filter(|(_, it)| it.iter().flat_map(|it| it.get()).any(|it| is_secret(&it)));
         given.map(|(variable, _)| variable.name.clone()).collect()
     }
 

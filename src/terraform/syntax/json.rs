@@ -4,10 +4,11 @@ use super::{Argument, Block, Body, Expression};
 use crate::codes;
 use crate::error::{Error, Result};
 use crate::source::Source;
-use pravo_hcl::{Comments, Entry, Expr, Kind};
+use pravo_hcl::{Comments, Entry, Expr, Kind, MAX_EXPRESSIONS};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use std::fmt;
+use std::sync::Arc;
 
 /// The name of a property that is a comment.
 const COMMENT: &str = "//";
@@ -16,6 +17,12 @@ type Parser = fn(&str, usize) -> Result<Expr, pravo_hcl::Error>;
 
 /// Parses a document into literals.
 pub(super) fn parse(source: &Source) -> Result<Expression> {
+    // A property is two expressions, its name and its value.
+    if 2 * pravo_model::json::elements(source.text()) > MAX_EXPRESSIONS {
+        let message = format!("a file may have at most {} elements", MAX_EXPRESSIONS / 2);
+        return Err(Error::limit(message).at(source.span(&(0..0))));
+    }
+
     // The first pass finds all errors, and refuses a depth that would overflow the stack.
     let parsed = serde_json::from_str::<serde_json::Value>(source.text())
         .and_then(|_| literal(source, serde_json::from_str(source.text())?));
@@ -38,7 +45,9 @@ fn literal(source: &Source, raw: &RawValue) -> serde_json::Result<Expr> {
     let kind = match text.chars().next() {
         Some('n') => Kind::Null,
         Some('t' | 'f') => Kind::Bool(text == "true"),
-        Some('"') => *Expr::string(&serde_json::from_str::<String>(text)?, 1).kind,
+        Some('"') => {
+            Arc::unwrap_or_clone(Expr::string(&serde_json::from_str::<String>(text)?, 1).kind)
+        }
         Some('[') => {
             let mut items = Vec::new();
             for item in serde_json::from_str::<Vec<&RawValue>>(text)? {
@@ -134,7 +143,7 @@ fn replace_strings(expr: &mut Expr, source: &Source, parser: Parser) -> Result<(
     }
 
     let mut replace = |inner| replace_strings(inner, source, parser);
-    match &mut *expr.kind {
+    match Arc::make_mut(&mut expr.kind) {
         Kind::Tuple(items) => items.iter_mut().try_for_each(|(item, _)| replace(item)),
         Kind::Object(entries) => entries
             .iter_mut()

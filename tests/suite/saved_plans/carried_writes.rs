@@ -185,9 +185,6 @@ fn a_plan_with_a_wrong_import_is_thrown_away() {
         estate.ends(0, "plan -out=next");
     }
 
-    // An earlier release refuses this format.
-    let file: Value = serde_json::from_str(&estate.world.read("next")).unwrap();
-    assert_eq!(file["format"], 4);
     estate.ends(0, "apply next");
     assert_eq!(estate.deeds(), ["update old"]);
 }

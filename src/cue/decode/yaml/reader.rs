@@ -21,6 +21,8 @@ const MAX_KEY: usize = 1024;
 pub(super) struct DocumentReader<'a> {
     /// The nodes of all documents so far. An alias may name an anchor of an earlier document.
     pub(super) nodes: Vec<Node>,
+    /// The number of nodes after which it fails.
+    pub(super) max_nodes: usize,
     text: &'a str,
     cursor: Cursor<'a>,
     anchors: FxHashMap<&'a str, NodeId>,
@@ -51,6 +53,7 @@ impl<'a> DocumentReader<'a> {
     pub(super) fn new(text: &'a str) -> Self {
         Self {
             nodes: Vec::new(),
+            max_nodes: usize::MAX,
             text,
             cursor: Cursor::new(text),
             anchors: FxHashMap::default(),
@@ -135,6 +138,13 @@ impl<'a> DocumentReader<'a> {
         }
     }
 
+    fn check_size(&self) -> Result<(), Bad> {
+        if self.nodes.len() > self.max_nodes {
+            return self.cursor.fail("the text has too many values");
+        }
+        Ok(())
+    }
+
     /// Moves a node to the cursor, where its text begins, and gives it the comments above.
     fn place(&mut self, id: NodeId) {
         let head = self.comments.take_all();
@@ -183,6 +193,7 @@ impl<'a> DocumentReader<'a> {
 
     /// Reads a node that may be a key, or stand in brackets.
     fn inline_node(&mut self) -> Result<NodeId, Bad> {
+        self.check_size()?;
         let mut node = self.start();
         let id = node.id;
         self.place(id);

@@ -108,7 +108,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     // The words of the JSON reader may quote a secret.
     let file = text
         .as_ref()
-        .and_then(|it| serde_json::from_str::<File>(it).ok());
+        .and_then(|it| pravo_model::json::from_str::<File>(it).ok());
     let version = text.as_deref().map(version_of);
 
     let manager = match manager_of(context, place, version.as_ref()) {
@@ -121,7 +121,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
             (None, Some(text), Some(folder)) => {
                 let decrypted = folder.decrypt(place, text, Encrypted::RemoteStates);
                 let decrypted = decrypted.map_err(|error| error.to_string())?;
-                decrypted.and_then(|it| serde_json::from_str(&it).ok())
+                decrypted.and_then(|it| pravo_model::json::from_str(&it).ok())
             }
             (file, ..) => file,
         };

@@ -187,7 +187,7 @@ fn refuse_unless_newer(file: &TfstateVersion, state: &TfstateVersion) -> Result<
 
 /// Returns a record in a form in which the order and the spacing of attributes do not count.
 fn as_json(record: &Record) -> Option<Value> {
-    serde_json::from_str(&record.to_text()).ok()
+    pravo_model::json::from_str(&record.to_text()).ok()
 }
 
 /// Returns the record to write. It keeps the protections that a state file has no place for.

@@ -3,15 +3,20 @@
 use crate::convert::{convert, require};
 use crate::error::{Error, Result, catch};
 use crate::functions::times::Moment;
-use crate::limits::{check_depth, check_elements};
+use crate::limits::{MAX_ELEMENTS, check_depth, check_elements, too_many_elements};
 use crate::number::Number;
 use crate::value::{Entries, Value};
-use pravo_cue::decode::yaml::{NodeKind, read_nodes};
+use pravo_cue::decode::yaml::{NodeKind, ReadError, read_nodes};
 use pravo_model::Type;
 
 pub(super) fn document(text: &str) -> Result<Value> {
-    let (nodes, roots) = read_nodes(text)
-        .map_err(|line| Error::argument(0, format!("this is not valid YAML near line {line}")))?;
+    // An entry of a mapping is two nodes, its key and its value.
+    let (nodes, roots) = read_nodes(text, 2 * MAX_ELEMENTS + 1).map_err(|error| match error {
+        ReadError::Invalid(line) => {
+            Error::argument(0, format!("this is not valid YAML near line {line}"))
+        }
+        ReadError::TooManyNodes => too_many_elements(),
+    })?;
     let [root] = roots[..] else {
         return Err(Error::argument(0, "want exactly one YAML document"));
     };

@@ -19,6 +19,7 @@ pub(super) enum After {
 
 impl DocumentReader<'_> {
     pub(super) fn block_node(&mut self, after: After) -> Result<NodeId, Bad> {
+        self.check_size()?;
         let mut node = self.start();
         let id = node.id;
 

@@ -79,6 +79,18 @@ pub(super) struct Attempt {
     lead: u64,
 }
 
+/// The text of a state file, with 0 as its serial number.
+struct FileText(String);
+
+impl FileText {
+    /// Returns the text with another serial number. Only the versions come before that field.
+    fn at(&self, serial: u64) -> String {
+        let field = self.0.find(r#""serial":"#).unwrap_or_default();
+        let (head, rest) = self.0.split_at(field);
+        [head, &rest.replacen('0', &serial.to_string(), 1)].concat()
+    }
+}
+
 impl Publisher<'_> {
     /// Returns true if a command without the lock has to publish, or to release the lock of a
     /// stopped job.
@@ -106,8 +118,7 @@ impl Publisher<'_> {
         self.folder
             .refuse_lost_records(self.backend, &current.state, contents.records.iter())?;
 
-        let mut file = contents.json(context)?;
-        let text = self.text_at(&mut file, pulled.serial);
+        let text = self.text_of(contents.json(context)?).at(pulled.serial);
         let is_equal_import = || {
             !sync.has_written()
                 && current
@@ -329,7 +340,7 @@ impl Publisher<'_> {
         let lineage = pulled.lineage.clone();
         let contents = ExportContents::read(context, state, pulled)?;
         let resources = contents.records.iter().filter(|it| is_resource(it)).count();
-        let mut file = contents.json(context)?;
+        let file = self.text_of(contents.json(context)?);
         drop(contents);
         let confirmation = Confirmation {
             begun: serial,
@@ -344,13 +355,13 @@ impl Publisher<'_> {
             opened.has_published(&it.sha256) && it.serial >= opened.last_serial()
         };
         if let Some(old) = old.as_ref().filter(is_last)
-            && sha256_hex(self.text_at(&mut file, old.serial).as_bytes()) == old.sha256
+            && sha256_hex(file.at(old.serial).as_bytes()) == old.sha256
         {
             let is_confirmed = change_sync(&mut |sync| sync.confirm(old, confirmation))?;
             return self.update_digest(None).map(|()| is_confirmed);
         }
 
-        let text = self.text_at(&mut file, serial);
+        let text = file.at(serial);
         drop(file);
         let is_imported = !opened.has_written()
             && old
@@ -389,13 +400,13 @@ impl Publisher<'_> {
         self.update_digest(Some(&text)).map(|()| is_confirmed)
     }
 
-    /// Returns the text of a file with a serial number. In a bucket it is as compact as OpenTofu's.
-    fn text_at(&self, file: &mut Value, serial: u64) -> String {
-        file["serial"] = serial.into();
-        match self.place.bucket {
+    /// Returns the text of a file. In a bucket it is as compact as OpenTofu's.
+    fn text_of(&self, mut file: Value) -> FileText {
+        file["serial"] = 0.into();
+        FileText(match self.place.bucket {
             Some(_) => format!("{file}\n"),
-            None => json::pretty(file),
-        }
+            None => json::pretty(&file),
+        })
     }
 
     /// Gives DynamoDB the digest of the file. `written` is its text, if this job has just written
