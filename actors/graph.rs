@@ -10,8 +10,8 @@
 
 mod applied;
 pub(crate) mod current;
-mod empty_blocks;
 pub(crate) mod ephemerals;
+mod migrate;
 pub(crate) mod plan_scope;
 pub(crate) mod policy;
 mod schemas;

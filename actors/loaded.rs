@@ -71,7 +71,7 @@ impl LocksAndOutputs {
     async fn read_locks(locker: &Locker) -> Result<Self, Error> {
         let now = TransactionId::bound(locker.now(), Duration::ZERO);
         let listing = locker.lock_listing().await?;
-        let running = locker.running_applies(&listing).await;
+        let running = locker.running_applies(&listing);
 
         let ids = running.iter().map(|it| it.txn.bound_before());
         Ok(Self {

@@ -13,6 +13,7 @@ pub(crate) use inputs::{NodeSecrets, recorded_paths};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use pravo_model::secret_search::MIN_INFIX_BYTES;
 use pravo_model::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use pravo_plan::decide::value_at;
@@ -285,15 +286,12 @@ fn in_attributes(attributes: &[Attribute]) -> bool {
 
 /// Percent-encodes everything except letters, digits and `-._~`.
 fn in_address(text: &str) -> String {
-    let mut address = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            address.push(char::from(byte));
-        } else {
-            address.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    address
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'.')
+        .remove(b'_')
+        .remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 /// Returns the objects of a nested block or attribute.

@@ -363,8 +363,6 @@ impl Handler<Close> for Transaction {
         let is_idle_plan = touched.is_empty() && self.kind == TransactionKind::Plan;
 
         let work = async move {
-            locker.remove_inherited_journals().await;
-
             if let Some(mut open) = open.lock().await.take() {
                 progress.copy_to(&mut open);
                 for change in touched {

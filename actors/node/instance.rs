@@ -60,7 +60,7 @@ pub(crate) async fn instance_of_replaced(context: &NodeContext, record: &Record)
     }
 }
 
-/// Returns the instance for a deposed object. Earlier releases recorded only its key.
+/// Returns the instance for a deposed object. Its record may have only the key of that instance.
 pub(crate) async fn instance_of_deposed(
     context: &NodeContext,
     record: &Record,

@@ -22,7 +22,7 @@ type ProbeResult = (i64, Option<Support>);
 /// The ways in which usable stores differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Support {
-    /// True if the store takes ETags in quotes. Older releases of Ceph do not.
+    /// True if the store takes ETags in quotes. Old versions of Ceph do not.
     pub quoted: bool,
     /// True if the store deletes only an object that exists and has the given ETag.
     pub conditional_deletes: bool,

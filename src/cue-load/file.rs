@@ -129,5 +129,5 @@ fn read_head(source: &mut Source) {
 
 fn extern_kind(attribute: &str) -> Option<String> {
     let body = attribute.strip_prefix("@extern(")?.strip_suffix(')')?;
-    Some(arguments(body).first()?.positional())
+    Some(arguments(body).first()?.to_string())
 }

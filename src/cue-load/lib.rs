@@ -34,10 +34,11 @@ pub use import::members::{Definition, Member, MemberOf};
 pub use import::survey::{CachedModule, UsedFile, dependencies, imports, survey};
 pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
+pub use pravo_model::encoding::{Decoded, decode};
 pub use pravo_model::file_path as path;
 pub use rewrite::{Sources, sources};
 pub use tag::Taken;
-pub use text::{Decoded, decode, is_damaged_at};
+pub use text::is_damaged_at;
 
 use pravo_cue::eval::Evaluator;
 use pravo_cue::print::Report;

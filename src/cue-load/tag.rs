@@ -4,7 +4,7 @@ use crate::problem::{Problem, Problems, fail};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::number::parse_literal;
-use pravo_cue::syntax::attribute::arguments;
+use pravo_cue::syntax::attribute::{Argument, arguments};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_expr};
 use pravo_cue::syntax::source::Pos;
@@ -372,13 +372,15 @@ fn read_tag(field: DeclId, pos: Pos, body: &str) -> Result<Tag, Problems> {
         short: Vec::new(),
         variable: None,
     };
-    let arguments = arguments(body);
-    if let Some(first) = arguments.first() {
-        tag.name = first.positional();
+    let mut arguments = arguments(body).into_iter();
+    if let Some(first) = arguments.next() {
+        tag.name = first.to_string();
     }
-    for argument in arguments.iter().skip(1) {
-        let value = argument.value();
-        match argument.key {
+    for argument in arguments {
+        let Argument::Named(key, value) = argument else {
+            continue;
+        };
+        match key {
             "type" => {
                 tag.kind = match value.as_str() {
                     "string" => Kind::String,

@@ -5,68 +5,13 @@ use crate::file::source;
 use crate::problem::{Problem, Problems};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::syntax::source::{Pos, Rel, Sources};
-use std::borrow::Cow;
-
-/// Bytes as text.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Decoded {
-    /// The decoded text. Invalid bytes become U+FFFD.
-    pub text: String,
-    /// The offset of the first invalid byte's replacement, if there is one.
-    pub bad: Option<usize>,
-}
-
-/// Decodes bytes. A byte order mark is dropped, UTF-16 with one is decoded, and each invalid byte
-/// becomes U+FFFD.
-pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>) -> Decoded {
-    let bytes = bytes.into();
-    match &*bytes {
-        [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest.into()),
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        _ => utf8(bytes),
-    }
-}
-
-fn utf8(bytes: Cow<'_, [u8]>) -> Decoded {
-    let (bytes, bad) = match String::from_utf8(bytes.into_owned()) {
-        Ok(text) => return Decoded { text, bad: None },
-        Err(e) => {
-            let bad = e.utf8_error().valid_up_to();
-            (e.into_bytes(), bad)
-        }
-    };
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        for _ in chunk.invalid() {
-            text.push(char::REPLACEMENT_CHARACTER);
-        }
-    }
-    let bad = Some(bad);
-    Decoded { text, bad }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Decoded {
-    let (units, rest) = bytes.as_chunks();
-    let (mut text, mut bad) = (String::with_capacity(bytes.len() / 2), None);
-    for c in char::decode_utf16(units.iter().copied().map(unit)) {
-        text.push(c.unwrap_or_else(|_| {
-            bad.get_or_insert(text.len());
-            char::REPLACEMENT_CHARACTER
-        }));
-    }
-    if !rest.is_empty() {
-        bad.get_or_insert(text.len());
-    }
-    Decoded { text, bad }
-}
+use pravo_model::encoding::{Decoded, decode};
 
 /// Reads a file as text. If only text is accepted, an invalid byte is an error with its position.
-pub(crate) fn read<'a>(
+pub(crate) fn read(
     ev: &mut Evaluator,
     path: &str,
-    bytes: impl Into<Cow<'a, [u8]>>,
+    bytes: impl AsRef<[u8]>,
     strict: bool,
 ) -> Result<String, Problems> {
     match decode(bytes) {

@@ -34,6 +34,7 @@ pub fn path_matches(pattern: &str, name: &str) -> Result<bool, &'static str> {
     packages::unix_matches(pattern, name)
 }
 pub use crate::text::duration::parse_duration;
+pub use crate::text::percent::query_escape;
 pub use crate::text::quote::{Keep, quote_bytes_go, quote_go, quote_with, rune_with_number};
 pub use crate::text::{base64_text, unicode};
-pub use registry::{Constraint, Function, Member, Package, Parameter, by_short_name, package};
+pub use registry::{Function, Member, Package, by_short_name, package};

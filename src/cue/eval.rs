@@ -4,7 +4,6 @@
 //! evaluate their vertices ([`vertex`]) and read the results ([`inspect`]). Errors are values too
 //! ([`error`]). `docs/internals/evaluator.md` explains how it works.
 
-pub mod context;
 mod edit;
 pub mod library;
 mod lower;
@@ -14,7 +13,7 @@ pub(crate) mod solve;
 mod store;
 mod view;
 
-pub use edit::{altered, fill, units};
+pub use edit::{altered, fill};
 pub use lower::package;
 pub use model::{error, kind, label, program, value, vertex};
 pub use solve::{call, limit, unknown, validate};
@@ -33,7 +32,6 @@ use store::budget::Budget;
 use store::caches::Caches;
 use store::errors::Errors;
 use store::frames::Frames;
-use store::reads::ReadLog;
 use store::stack::{Registers, Stack};
 use store::values::Values;
 use store::vertices::Vertices;
@@ -76,8 +74,6 @@ pub struct Evaluator {
     /// True if a field was evaluated again after its struct was finished.
     has_resets: bool,
     fills: Vec<fill::Fill>,
-    /// The vertices that a reset has dropped, but that their readers may still point to.
-    discarded: Vec<VId>,
 
     vertices: Vertices,
     frames: Frames,
@@ -89,7 +85,9 @@ pub struct Evaluator {
     pub(crate) reg: Registers,
     budget: Budget,
     caches: Caches,
-    reads: ReadLog,
+    /// True if an evaluation reached a vertex that it was still evaluating, or read a value that
+    /// was not final. The order of evaluation may then show in values.
+    order_matters: bool,
     /// The values that are still to come. It is `None` until [`Evaluator::expect_answers`].
     unknowns: Option<Box<unknown::Unknowns>>,
     /// The fields to evaluate, while [`Evaluator::finalize_for`] runs.
@@ -130,7 +128,6 @@ impl Evaluator {
             has_explicit_open: false,
             has_resets: false,
             fills: Vec::new(),
-            discarded: Vec::new(),
             vertices: Vertices::new(),
             frames: Frames::new(),
             values: Values::default(),
@@ -140,7 +137,7 @@ impl Evaluator {
             reg: Registers::at(VId::NONE),
             budget: Budget::default(),
             caches: Caches::default(),
-            reads: ReadLog::default(),
+            order_matters: false,
             unknowns: None,
             needed: None,
         };

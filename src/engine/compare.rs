@@ -65,7 +65,7 @@ fn read_plan(path: &Path) -> Result<Value, String> {
     }
 
     let text = pravo_spec::decode(bytes).text;
-    let problem = match pravo_model::json::from_str::<Value>(text.trim_start_matches('\u{feff}')) {
+    let problem = match pravo_model::json::from_str::<Value>(&text) {
         Err(error) if error.is_eof() => "is empty or cut off",
         Err(error) => &format!("is not one JSON document: {error}"),
         Ok(plan) if plan["errored"] == true => "is of a plan that has failed",

@@ -142,12 +142,6 @@ impl PlanDocument {
         self.plan().needs_consent()
     }
 
-    /// Returns true if it is a plan of `-refresh-only` whose apply accepts drift, and so may forget
-    /// objects that are gone.
-    pub fn accepts_drift(&self) -> bool {
-        !self.plan().drift.is_empty()
-    }
-
     /// Returns true if the plan brings the whole root to its specification, and not just a part.
     pub fn is_of_whole_root(&self) -> bool {
         self.plan().seen.is_whole && !self.is_destroy()

@@ -61,12 +61,12 @@ pub use kind::folder::{
 };
 pub use plan::{PlanOptions, Planned, Purpose, SaveOptions};
 pub use pravo_actors::LogMask;
+#[doc(hidden)]
+pub use pravo_model::NewFile;
 pub use pravo_model::event::{Outline, OutlinedChange, SavedPart};
 pub use pravo_model::meta::Dialect;
 pub use pravo_model::policy::Demand;
 pub use pravo_model::time::parse_span as parse_duration;
-#[doc(hidden)]
-pub use pravo_model::time::seconds_in_go;
 pub use pravo_model::transaction::Commit;
 pub use pravo_model::{
     Address, Diagnostic, Event, Groups, Help, Label, Mode, Operation, Position, Severity, Step,
@@ -77,6 +77,8 @@ pub use pravo_plan::saved::Selection;
 pub use pravo_plan::{Action, Refresh};
 pub use pravo_render::markdown::Markdown;
 pub use pravo_render::terraform_json::compare::{PlanComparison, PlanDifference};
+#[doc(hidden)]
+pub use pravo_spec::terraform::seconds_in_go;
 pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
 pub use providers::serve_bundled_provider;

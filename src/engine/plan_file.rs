@@ -2,8 +2,8 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use pravo_model::ProcessStatus;
 use pravo_model::diagnostic::shell_word;
+use pravo_model::{NewFile, ProcessStatus};
 use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
@@ -11,7 +11,6 @@ use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use tempfile::NamedTempFile;
 
 /// The path of a saved plan.
 #[derive(Clone, Debug)]
@@ -62,8 +61,8 @@ impl PlanFile {
         if file.is_written_through() {
             return Ok(file);
         }
-        match NamedTempFile::new_in(file.directory()) {
-            Ok(_) => Ok(file),
+        match NewFile::beside(&file.absolute, NewFile::PRIVATE).map(drop) {
+            Ok(()) => Ok(file),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 Err(file.unwritten("its directory does not exist"))
             }
@@ -108,11 +107,8 @@ impl PlanFile {
                 return self.write_through(&bytes);
             }
 
-            let mut file = NamedTempFile::new_in(self.directory())?;
-            file.write_all(&bytes)?;
-            file.as_file().sync_all()?;
-            file.persist(&self.absolute)?;
-            Ok(())
+            let file = NewFile::beside(&self.absolute, NewFile::PRIVATE)?;
+            file.with(bytes)?.synced()?.replace()
         };
         write().map_err(|error| self.unwritten(error))
     }
@@ -206,10 +202,6 @@ impl PlanFile {
     /// Returns the command that applies it, in its root.
     pub(crate) fn command(&self) -> String {
         format!("pravo apply {}", shell_word(&self.to_string()))
-    }
-
-    fn directory(&self) -> &Path {
-        self.absolute.parent().unwrap_or(&self.absolute)
     }
 
     fn unwritten(&self, why: impl fmt::Display) -> Error {

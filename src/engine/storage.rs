@@ -4,6 +4,7 @@
 
 mod foreign;
 mod keys;
+mod migrate;
 mod moved;
 mod seen;
 mod state;

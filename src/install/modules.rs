@@ -26,6 +26,7 @@ use git::CheckedOut;
 use pin::Pin;
 use pravo_model::CommandHints;
 use pravo_model::InputFiles;
+use pravo_model::NewFile;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -418,7 +419,7 @@ fn read_json<T: DeserializeOwned + Default>(
     path: &Path,
 ) -> Result<T, InstallError> {
     match files.read_to_string(path) {
-        Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
+        Ok(text) => serde_json::from_str(&text).map_err(|error| {
             InstallError::Invalid(format!("{} is damaged: {error}", path.display()))
         }),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(T::default()),
@@ -432,8 +433,7 @@ fn read_json<T: DeserializeOwned + Default>(
 fn write_json(path: &Path, value: &impl Serialize) -> Result<(), InstallError> {
     let text =
         serde_json::to_string_pretty(value).map_err(|error| InstallError::file(path, error))?;
-    let new = path.with_extension(format!("{}.new", std::process::id()));
-    fs::write(&new, text + "\n")
-        .and_then(|()| fs::rename(new, path))
+    NewFile::beside(path, NewFile::SHARED)
+        .and_then(|file| file.with(text + "\n")?.replace())
         .map_err(|error| InstallError::io(format!("cannot write {}", path.display()), error))
 }

@@ -100,7 +100,7 @@ pub struct WriteOrigin<'a> {
 impl Record {
     /// Returns the note of the branch that has last changed its configuration.
     pub fn branch_note(&self) -> Option<&BranchNote> {
-        // An earlier release keeps this field when it writes another commit.
+        // A note holds only for the commit that it names.
         let note = self.extras.branch.as_deref()?;
         (self.extras.commit.as_deref() == Some(&note.commit.hash)).then_some(note)
     }

@@ -72,15 +72,11 @@ pub fn shown(dir: &str, path: &str) -> String {
 
 /// Returns a path relative to a directory, with `..` where it must.
 pub fn relative(dir: &str, path: &str) -> String {
-    let split = |p: &str| {
-        p.split('/')
-            .filter(|x| !x.is_empty())
-            .map(str::to_owned)
-            .collect()
-    };
-    let (from, to): (Vec<String>, Vec<String>) = (split(dir), split(path));
+    let steps = |text| Vec::from_iter(str::split(text, '/').filter(|it| !matches!(*it, "" | ".")));
+    let (from, to) = (steps(dir), steps(path));
+
     let common = from.iter().zip(&to).take_while(|(a, b)| a == b).count();
-    let mut out = vec!["..".to_owned(); from.len() - common];
+    let mut out = vec![".."; from.len() - common];
     out.extend_from_slice(&to[common..]);
     if out.is_empty() {
         ".".to_owned()

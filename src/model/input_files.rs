@@ -91,12 +91,16 @@ impl InputFiles {
         Ok(to_result(answer)?.to_vec())
     }
 
-    /// Returns the content of a file that has to be UTF-8.
+    /// Returns the content of a file as text, without a byte order mark.
     ///
     /// # Errors
-    /// Fails if it can't be read, or is not.
+    /// Fails if it can't be read, or has invalid bytes.
     pub fn read_to_string(&self, path: &Path) -> io::Result<String> {
-        io::read_to_string(self.read(path)?.as_slice())
+        let decoded = crate::encoding::decode(self.read(path)?);
+        match decoded.bad {
+            None => Ok(decoded.text),
+            Some(_) => Err(io::Error::new(io::ErrorKind::InvalidData, "not UTF-8")),
+        }
     }
 
     fn read_now(&self, path: &Path, limit: usize) -> Answer<Arc<[u8]>> {

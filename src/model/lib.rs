@@ -10,7 +10,8 @@
 //! - [`branch`] has the notes that say which branch has made a change.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
-//! - [`InputFiles`] lets a command read each of its inputs once.
+//! - [`InputFiles`] lets a command read each of its inputs once, and [`NewFile`] writes a file in
+//!   one step.
 //! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
 
 pub mod address;
@@ -21,6 +22,7 @@ mod command_hints;
 pub mod cycle;
 pub mod data;
 pub mod diagnostic;
+pub mod encoding;
 pub mod event;
 pub mod family;
 pub mod file_path;
@@ -32,6 +34,7 @@ pub mod lock;
 pub mod meta;
 pub mod mock;
 pub mod name;
+mod new_file;
 pub mod newest;
 pub mod number;
 pub mod output;
@@ -60,6 +63,7 @@ pub use holder::{Holder, HostId, LeaseStatus, ProcessStatus, TransactionId};
 pub use input_files::InputFiles;
 pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
+pub use new_file::NewFile;
 pub use newest::NewestJobMark;
 pub use number::Number;
 pub use output::{Output, OutputEdits, OutputNames, Outputs, PublishedOutputs};

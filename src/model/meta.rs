@@ -22,7 +22,8 @@ use crate::{ClockAndRng, OutputNames, Time, holder};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// The format of a new state. A state gets a higher one only if an older release would damage it.
+/// The format of a new state. A state gets a higher one only if it needs a reader that knows
+/// more.
 pub const FORMAT: u64 = 1;
 
 /// The format of a sealed state. It differs because a release that knows only format 1 would write

@@ -13,7 +13,7 @@ pub struct NewestJobMark {
     /// The highest `-sequence`. A job without that flag leaves it as it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<NumberedJob>,
-    /// The last job that has left no work. Earlier releases did not note it.
+    /// The last job that has left no work, if that was noted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finished: Option<FinishedJob>,
     /// The jobs with `-sequence` that have run since then, the lowest first.
@@ -69,7 +69,7 @@ pub struct FinishedJob {
 }
 
 impl NewestJobMark {
-    /// Returns the last finished job. The mark of an earlier release counts as finished.
+    /// Returns the last finished job. A mark that notes none counts as finished itself.
     pub fn last_finished(&self) -> Option<FinishedJob> {
         let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| FinishedJob {
             commit: self.commit.clone(),

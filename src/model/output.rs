@@ -13,7 +13,7 @@ use std::fmt;
 const SENSITIVE: &str = "$sensitive";
 
 /// The key of the types, which is no address. They are stored like a sensitive output, because the
-/// type of an object shows its keys, and so that an earlier release hands them to no reader in CUE.
+/// type of an object shows its keys.
 const TYPES: &str = "#types";
 
 /// One recorded output.
@@ -23,8 +23,8 @@ pub struct Output {
     pub value: Value,
     /// True if it is hidden in listings and withheld from other roots.
     pub sensitive: bool,
-    /// Its type in Terraform's language, if it is a list, set, tuple, map or object. A root in CUE
-    /// and earlier releases record none.
+    /// Its type in Terraform's language, if it is a list, set, tuple, map or object. Without one,
+    /// only the value tells the type, as in a root in CUE.
     pub kind: Option<Type>,
 }
 

@@ -141,7 +141,7 @@ pub struct Deposed {
     pub provider_key: Name,
     /// The configuration of that instance, or `None` if it was empty or is not recorded.
     pub provider_config: Option<ProviderConfig>,
-    /// The nodes that it may use, sorted. Earlier releases did not record them.
+    /// The nodes that it may use, sorted. The list is also empty if they were not recorded.
     pub dependencies: Vec<Address>,
     /// The transaction that replaced it.
     pub txn: TransactionId,
@@ -435,7 +435,7 @@ impl Record {
         crate::hash::sha256_hex(text.unwrap_or_default().as_bytes())
     }
 
-    /// Returns true if its object has this digest. Earlier releases took that of the text as it is.
+    /// Returns true if its object has this digest, or if its stored text has.
     pub fn has_object_digest(&self, digest: &str) -> bool {
         !self.gone && crate::hash::sha256_hex(self.attributes.text().as_bytes()) == digest
             || self.object_digest() == digest
@@ -614,7 +614,7 @@ impl RecordExtras {
     /// Takes the remaining fields of a record.
     fn parse(provider_key: &str, mut fields: Fields<'_>) -> Result<Self, String> {
         let drifted_at: Option<Time> = fields.optional("drifted_at")?;
-        // Earlier releases keep `drifted_in` when they clear `drifted_at`.
+        // `drifted_in` means nothing without `drifted_at`.
         let drifted_in = drifted_at.and(fields.optional("drifted_in")?);
         let deposed: Option<Vec<&serde_json::value::RawValue>> = fields.optional("deposed")?;
         let deposed = deposed

@@ -1,7 +1,5 @@
 //! Timestamps and durations, in the text form that states, plans and flags share.
 
-pub mod go_duration;
-
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::num::NonZeroU64;
@@ -158,12 +156,6 @@ pub fn brief_span(span: Duration) -> String {
         .find(|(_, size)| seconds >= *size)
         .unwrap_or(&UNITS[4]);
     format!("{}{letter}", seconds / size)
-}
-
-/// Returns the whole seconds that cover a duration of Go, such as `0`, `1.5m` or `2m500ms`.
-pub fn seconds_in_go(text: &str) -> Option<u64> {
-    let nanos = go_duration::unsigned(text)?;
-    nanos.div_ceil(1_000_000_000).try_into().ok()
 }
 
 #[cfg(test)]

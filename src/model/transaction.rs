@@ -219,7 +219,7 @@ pub struct Transaction {
     pub summary: String,
     /// The nodes it touched.
     pub changes: Vec<TouchedNode>,
-    /// The names of the outputs that its plan sets or removes. Earlier releases did not note them.
+    /// The names of the outputs that its plan sets or removes, as far as they were noted.
     pub outputs: BTreeSet<String>,
     /// The branch of its plan, if that was made with `-base` and has a name.
     pub branch: Option<BranchEdits>,

@@ -174,7 +174,7 @@ pub struct ChangeExtras {
     /// The commands that its provisioners run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<PlannedCommand>,
-    /// The other changes that cause this one. Plans of earlier releases have none.
+    /// The other changes that cause this one, as far as the plan has noted them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<Link>,
     /// True if those are known not to explain all that has changed in its configuration.

@@ -1,6 +1,6 @@
 //! Keeps a recorded result of `base64gzip` if the configured one has the same content.
 //!
-//! OpenTofu 1.13 compresses to other bytes than earlier releases and pravo do. Without this, the
+//! OpenTofu 1.13 compresses to other bytes than OpenTofu 1.12 and pravo do. Without this, the
 //! first plan would replace every server whose `user_data_base64` that release has written.
 
 use base64::prelude::{BASE64_STANDARD, Engine};

@@ -44,9 +44,9 @@ pub struct PlanHeader {
     pub created: String,
     /// The command line, as it is recorded.
     pub command: String,
-    /// The user of the operating system; plans of earlier releases have none.
+    /// The user of the operating system, if it is known.
     pub user: Option<String>,
-    /// The host name. Plans of earlier releases have none.
+    /// The host name, if it is known.
     pub host: Option<String>,
     /// The label given with `--actor`.
     pub actor: Option<String>,
@@ -299,7 +299,7 @@ pub struct Plan {
     /// what only an output or a provider reads. Only a plan that is to be saved has them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub input_digests: BTreeMap<Address, String>,
-    /// What the root evaluated to with those objects. Plans of earlier releases lack it.
+    /// What the root evaluated to with those objects. Without it, the planned values stand in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<EvaluationDigests>,
     /// The refreshes, moves and imports that the apply has to write.
@@ -332,7 +332,7 @@ pub struct Plan {
     pub applied_changes: Vec<Change>,
     /// The stopped applies whose locks the plan found. Its apply takes over no others.
     pub stopped: BTreeSet<TransactionId>,
-    /// The other jobs as they were during planning. Plans of earlier releases leave it empty.
+    /// The other jobs as they were during planning. It is empty if they were not noted.
     #[serde(default)]
     pub seen: ObservedJobs,
     /// The branch with its edits, if the plan was made with `-base` and the branch has a name.

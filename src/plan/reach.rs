@@ -262,8 +262,8 @@ pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
 }
 
 /// Returns true if the provider instance is configured differently than when the record was
-/// written. A record that comes from a state file does not say how it was configured, and one of
-/// an earlier release does not say whether it had a hidden configuration.
+/// written. A record that comes from a state file does not say how it was configured, and one
+/// without a digest may have had a hidden configuration.
 pub fn has_other_provider_config(record: &Record, now: &ProviderConfig) -> bool {
     let recorded = &record.extras.provider_config;
     if recorded.digest.is_none() && (record.is_from_tfstate() || now.is_hidden()) {

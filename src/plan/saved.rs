@@ -38,10 +38,10 @@ pub struct PlanInputs {
     /// The outputs that `#RemoteOutputs` read, by the full name of their state.
     #[serde(default)]
     pub remote: BTreeMap<String, PublishedOutputs>,
-    /// The names that were read there. Earlier releases did not note them, and kept all outputs.
+    /// The names that were read there. Without them, all outputs count as read.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub remote_names: BTreeMap<String, pravo_model::OutputNames>,
-    /// The SHA-256 of each file of the specification; empty in plans of earlier releases.
+    /// The SHA-256 of each file of the specification; empty if they were not noted.
     #[serde(default)]
     pub files: BTreeMap<String, String>,
     /// The further inputs of a Terraform folder.
@@ -58,7 +58,7 @@ pub struct TerraformInputs {
     pub workspace: String,
     /// The result of `plantimestamp`.
     pub time: Time,
-    /// The dialect. Earlier releases knew only that of OpenTofu.
+    /// The dialect. A plan that names none has that of OpenTofu.
     #[serde(default)]
     pub dialect: Dialect,
     /// The minor release of that tool, if the state names one that matters.
@@ -89,7 +89,7 @@ impl PlanInputs {
 
     /// Returns one line for each file that has changed since the plan.
     pub fn changed_files(&self, now: &BTreeMap<String, String>) -> Vec<String> {
-        // A plan of an earlier release names no files.
+        // A plan that names no files can't tell which have changed.
         if self.files.is_empty() {
             return Vec::new();
         }

@@ -76,7 +76,7 @@ pub struct Triggers {
 struct Digest {
     /// `None` if only an apply makes it known.
     now: Option<String>,
-    /// For whole resources: what earlier releases recorded instead, and their last changes.
+    /// For whole resources: the other digest that a record may have, and their last changes.
     earlier: Option<(Option<String>, Vec<LastChange>)>,
 }
 

@@ -82,7 +82,7 @@ pub fn through_data_sources<'a>(
 }
 
 /// Like [`through_data_sources`], by the records that `find` returns. A record names what it read
-/// through a data source, but not if that has other edges since, or if an earlier release wrote it.
+/// through a data source, but its list may be incomplete, or that may have other edges since.
 pub fn through_records<'a>(
     nodes: impl IntoIterator<Item = &'a Address>,
     find: impl Fn(&Address) -> Option<&'a Record>,

@@ -4,6 +4,7 @@
 use crate::find::hcl;
 use crate::{Constraint, FindError, Source, Version};
 use pravo_model::InputFiles;
+use pravo_model::NewFile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
@@ -25,7 +26,7 @@ pub enum LockFile {
     /// pravo's own.
     #[default]
     Own,
-    /// That of OpenTofu and Terraform. pravo's own is read only while that is absent.
+    /// That of OpenTofu and Terraform.
     Shared,
 }
 
@@ -57,9 +58,9 @@ impl LockFile {
             _ => lock.to_string(),
         };
 
-        let new = path.with_extension("hcl.new");
-        std::fs::write(&new, text)?;
-        std::fs::rename(new, path)
+        NewFile::beside(&path, NewFile::SHARED)?
+            .with(text)?
+            .replace()
     }
 }
 
@@ -83,18 +84,28 @@ impl Lock {
     /// Reads the lock file of a root. A missing file counts as empty.
     ///
     /// # Errors
-    /// Fails if the file is unreadable or invalid.
+    /// Fails if the file is unreadable or invalid, or if a Terraform folder has the lock file of a
+    /// root in CUE, whose versions would not hold.
     pub fn read(files: &InputFiles, root: &Path, file: LockFile) -> Result<Self, FindError> {
+        if file == LockFile::Shared && files.exists(&root.join(LOCK_FILE)) {
+            return Err(FindError::Lock {
+                file: Path::new(".").join(LOCK_FILE),
+                problem: format!(
+                    "a Terraform folder does not read it; rename it to {TERRAFORM_LOCK_FILE}, or \
+                     delete it"
+                ),
+            });
+        }
+
         let wrong = |problem| FindError::Lock {
             file: Path::new(".").join(file.name()),
             problem,
         };
         match files.read_to_string(&root.join(file.name())) {
-            Ok(text) => Self::parse(text.trim_start_matches('\u{feff}')).map_err(wrong),
+            Ok(text) => Self::parse(&text).map_err(wrong),
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 Err(wrong(error.to_string()))
             }
-            Err(_) if file == LockFile::Shared => Self::read(files, root, LockFile::Own),
             Err(_) => Ok(Self::default()),
         }
     }

@@ -161,7 +161,7 @@ pub struct ProviderDecl {
     pub version: Option<String>,
     /// The position of its declaration.
     pub position: Option<Position>,
-    /// True for an empty block in a module. Earlier releases used the caller's instance there.
+    /// True for an empty block in a module.
     pub is_empty_in_module: bool,
 }
 

@@ -5,6 +5,7 @@
 
 mod backend;
 mod declare;
+mod duration;
 pub(crate) mod flow;
 mod opinion;
 mod refresh_ages;
@@ -16,6 +17,7 @@ pub use backend::{
     place, saved_backend,
 };
 pub(crate) use declare::node_declaration;
+pub use duration::seconds_in_go;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};
 pub(crate) use settings::may_name_state;

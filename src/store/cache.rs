@@ -3,10 +3,10 @@
 
 use chacha20poly1305::aead::{AeadInOut, Generate, KeyInit};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
+use pravo_model::NewFile;
 use sha2::{Digest, Sha256};
-use std::fs::{DirBuilder, File};
+use std::fs::File;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 /// The key of one cached file.
@@ -59,13 +59,7 @@ impl Key {
 /// # Errors
 /// Fails if the directory can't be written.
 pub fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
-    let directory = path.parent().unwrap_or(Path::new("."));
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(directory)?;
-    let mut file = tempfile::NamedTempFile::new_in(directory)?;
-    fill(file.as_file_mut())?;
-    file.persist(path)?;
-    Ok(())
+    let mut new = NewFile::in_private_directory(path)?;
+    fill(new.file())?;
+    new.replace()
 }

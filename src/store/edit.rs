@@ -279,7 +279,6 @@ impl Edit {
             .partition(|held| done_with.contains(&held.lock.addr));
         let released = self.locker.release_all(written, ReleaseMode::Written).await;
         let restored = self.locker.release_all(left, ReleaseMode::Nothing).await;
-        self.locker.remove_inherited_journals().await;
         released.and(restored)
     }
 }

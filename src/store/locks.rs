@@ -29,9 +29,9 @@ mod by_hand;
 mod conflicts;
 mod error;
 mod intent;
-mod legacy;
 mod listing;
 mod marks;
+mod migrate;
 mod of_plan;
 mod one;
 mod read;
@@ -77,8 +77,8 @@ pub struct Locker {
     /// The nonces of this command's locks that may still exist, because the state failed while they
     /// were taken or released. They are treated as stale although this process is alive.
     given_up: Arc<Mutex<BTreeSet<String>>>,
-    /// The journals in which earlier releases noted their creates.
-    journals: Arc<Mutex<legacy::Journals>>,
+    /// The journals of creates that were read, for the locks that refer to one.
+    journals: Arc<Mutex<migrate::Journals>>,
 }
 
 impl Locker {

@@ -13,9 +13,6 @@ use pravo_model::{HostId, ProcessStatus};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 
-/// The suffix of a start time in UTC. Earlier releases wrote it in the user's time zone.
-const IN_UTC: &str = " UTC";
-
 /// Provides information about the processes on this machine.
 pub trait Processes: Send + Sync + 'static {
     /// Returns this machine, with its boot id and process namespace if they are known.
@@ -34,13 +31,11 @@ pub trait Processes: Send + Sync + 'static {
         }
         let is_gone = match (self.start_of(pid), start) {
             (None, _) => true,
-            (Some(now), Some(then)) if !now.is_empty() && !then.is_empty() => {
-                if now == then {
-                    return ProcessStatus::Alive;
-                }
-                now.ends_with(IN_UTC) == then.ends_with(IN_UTC)
+            (Some(now), Some(then)) if !now.is_empty() && now == then => {
+                return ProcessStatus::Alive;
             }
-            (Some(_), _) => false,
+            (Some(now), Some(then)) => !now.is_empty() && !then.is_empty(),
+            (Some(_), None) => false,
         };
         if is_gone && is_certainly_same(&own, host) {
             return ProcessStatus::Gone;
@@ -129,9 +124,8 @@ mod tests {
             (Machine(here, None), "a/boot//100", "5", Unknown),
             (Machine(here, None), "a///", "5", Unknown),
             (Machine("a///", None), "a///", "5", Unknown),
-            (Machine("a/boot//", None), "a/boot//", "9:00 UTC", Gone),
-            (Machine(here, Some("8:00 UTC")), here, "9:00 UTC", Gone),
-            (Machine(here, Some("8:00 UTC")), here, "9:00", Unknown),
+            (Machine("a/boot//", None), "a/boot//", "9:00", Gone),
+            (Machine(here, Some("8:00")), here, "9:00", Gone),
         ] {
             let found = machine.process_status(&HostId::new(host), 7, Some(start));
             assert_eq!(found, want, "{} {:?} {host} {start}", machine.0, machine.1);

@@ -5,13 +5,10 @@ use crate::{Error, ObjectStore, Records, Seal, State, Versioned};
 use pravo_model::hash::sha256_hex;
 use pravo_model::json::{Fields, Writer};
 use pravo_model::record::RevisionMatch;
-use pravo_model::{Address, Record, Revision, Time, TransactionId};
+use pravo_model::{Address, NewFile, Record, Revision, Time, TransactionId};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::OpenOptions;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 /// The version of the file format.
@@ -210,16 +207,8 @@ impl Recovery {
     /// Writes the file into a directory, for its user alone, and replaces one of the same run.
     fn save(&self, directory: &Path, bytes: &[u8]) -> std::io::Result<PathBuf> {
         let path = directory.join(Self::file_name(&self.txn));
-        let part = path.with_extension("json.part");
-        let mut options = OpenOptions::new();
-        // In a shared directory an existing file may belong to somebody else.
-        options.write(true).create_new(true).mode(0o600);
-        let mut file = options.open(&part)?;
-        let written = file.write_all(bytes).and_then(|()| file.sync_all());
-        if let Err(error) = written.and_then(|()| std::fs::rename(&part, &path)) {
-            let _ = std::fs::remove_file(&part);
-            return Err(error);
-        }
+        let file = NewFile::beside(&path, NewFile::PRIVATE)?;
+        file.with(bytes)?.synced()?.replace()?;
         std::fs::File::open(directory)?.sync_all()?;
         Ok(path)
     }

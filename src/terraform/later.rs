@@ -9,7 +9,7 @@ use crate::error::Error;
 /// Using one is not a mistake, and its error says so.
 const LACKING: [(&str, &str, &str); 1] = [("terraform", "state_store", "Terraform 1.16")];
 
-/// Returns the error that an older release gives for a call. Modules catch it with `try`, and would
+/// Returns the error that an old Terraform gives for a call. Modules catch it with `try`, and would
 /// get other objects if the call suddenly worked.
 pub(crate) fn too_new(what: &str, release: &str) -> Error {
     Error::invalid(format!("{what} is not allowed before {release}"))

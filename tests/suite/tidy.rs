@@ -317,6 +317,20 @@ fn the_actors_and_the_renderers_never_ask_for_the_language() {
     none(faults);
 }
 
+/// Elsewhere a comment says what a missing field means, and not when the field was added.
+#[test]
+fn only_the_modules_migrate_speak_of_earlier_builds() {
+    let mention = regex::Regex::new(r"(?i)(earlier|older)[\s/!]+(release|build)").unwrap();
+    let is_product = |path: &PathBuf| {
+        let homes = ["src", "actors"].map(|it| root().join(it));
+        homes.iter().any(|it| path.starts_with(it)) && !is_test(path)
+    };
+
+    let product = files("rs").into_iter().filter(is_product);
+    let faults = product.filter(|it| !it.ends_with("migrate.rs") && mention.is_match(&text(it)));
+    none(faults.map(|it| it.display().to_string()).collect());
+}
+
 #[test]
 fn every_package_stays_in_its_home() {
     let homes = [
@@ -338,6 +352,7 @@ fn every_package_stays_in_its_home() {
                 "src/spec",
                 "src/terraform",
                 "src/cli",
+                "src/bundled",
                 "tests/fuzz",
             ],
         ),

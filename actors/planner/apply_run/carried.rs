@@ -201,7 +201,6 @@ pub(super) async fn write_alone(context: &RunContext, plan: &Plan) -> Result<(),
     let records = refreshed(plan, &addresses, &stored).collect();
     write_unlocked(context, &transaction, plan, records, &mut stored).await?;
     clear_locks(&transaction, plan, plan.carried.left_locks.iter()).await?;
-    context.locker.remove_inherited_journals().await;
     Ok(())
 }
 

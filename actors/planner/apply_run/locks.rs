@@ -198,9 +198,7 @@ impl ApplyRun<'_> {
         let mut result = self.release_locks_of_tasks(&all).await;
         result = result.and(self.release_locks_of_moves().await);
         let rest = std::mem::take(&mut self.locks_without_records).into_keys();
-        result = result.and(self.release_locks_without_records(rest.collect()).await);
-        self.context.locker.remove_inherited_journals().await;
-        result
+        result.and(self.release_locks_without_records(rest.collect()).await)
     }
 
     /// Releases the locks of some tasks, except those that are the only trace of an unknown

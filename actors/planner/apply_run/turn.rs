@@ -165,7 +165,7 @@ pub(super) async fn take(
 
     // The locks come first, so that an apply which ends in between shows in the records.
     let listing = context.locker.lock_listing().await?;
-    let running = context.locker.running_applies(&listing).await;
+    let running = context.locker.running_applies(&listing);
     let (older, awaited) = find_awaited(context, job_order, plan, running, applies_in_parts);
     let awaited = context.locker.once_begun(awaited).await?;
     let is_overtaken = plan.seen.has_older_applies

@@ -179,7 +179,7 @@ async fn update_target(
 }
 
 /// Returns true if an apply may have run since a plan began, which has no transaction yet. A plan
-/// of an earlier release can't tell, and counts as not overtaken.
+/// without `log_start` can't tell, and counts as not overtaken.
 pub(super) async fn is_overtaken(context: &RunContext, plan: &Plan) -> bool {
     match &plan.seen.log_start {
         Some(start) => has_other_apply(context.locker.state(), start, None).await,

@@ -13,8 +13,8 @@
 //! differ, `answers.rs` for data sources, and `rebase.rs` for the plan's own objects.
 
 mod answers;
-mod earlier;
 mod inputs;
+mod migrate;
 mod rebase;
 
 use super::ApplyRun;

@@ -1,7 +1,7 @@
 //! Undoes the moves and imports that no apply has confirmed.
 //!
-//! A plan in CUE writes its moves and imports, as earlier releases did in Terraform folders, but it
-//! may never be applied. So every plan first undoes them, unless its own text asks for the same.
+//! A record may be marked as moved or imported by a plan that was never applied. So every plan
+//! first undoes that, unless its own text asks for the same.
 
 use super::PlanRun;
 use super::moves::Move;

@@ -4,6 +4,7 @@ use crate::Options;
 use crate::failure::Failure;
 use crate::secrets::Secrets;
 use pravo_model::BucketLocation;
+use pravo_model::encoding::decode;
 use pravo_model::meta::SettingKind;
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -85,8 +86,8 @@ impl Settings {
             _ => self.directory.join(path),
         };
 
-        match std::fs::read_to_string(file) {
-            Ok(text) => Ok(text.trim_start_matches('\u{feff}').trim().to_owned()),
+        match std::fs::read(file) {
+            Ok(bytes) => Ok(decode(bytes).text.trim().to_owned()),
             Err(error) => Err(Failure::permanent(format!("cannot read {path}: {error}"))),
         }
     }

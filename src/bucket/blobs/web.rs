@@ -5,6 +5,7 @@ use crate::secrets::Secrets;
 use aws_types::os_shim_internal::Env;
 use bytes::Bytes;
 use http::{Request, Response};
+use pravo_model::encoding::decode;
 use pravo_model::proxy::ProxyRules;
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder};
@@ -159,8 +160,8 @@ pub(super) struct Refusal {
 impl Refusal {
     /// Reads an error in XML, in JSON or in plain text.
     pub(super) fn read(response: &Response<Bytes>) -> Self {
-        let body = String::from_utf8_lossy(response.body());
-        let body = body.trim_start_matches('\u{feff}').trim();
+        let body = decode(response.body()).text;
+        let body = body.trim();
 
         let mut refusal = Self::default();
         if let Ok(json) = serde_json::from_str::<Value>(body) {

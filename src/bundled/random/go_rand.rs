@@ -19,7 +19,8 @@ pub(super) struct Source(VecDeque<u64>);
 
 impl Source {
     pub(super) fn from_text(seed: &str) -> Self {
-        Self::new(crc64(seed.as_bytes()).cast_signed())
+        const CHECKSUM: crc::Crc<u64> = crc::Crc::<u64>::new(&crc::CRC_64_GO_ISO);
+        Self::new(CHECKSUM.checksum(seed.as_bytes()).cast_signed())
     }
 
     pub(super) fn new(seed: i64) -> Self {
@@ -72,15 +73,6 @@ fn seed_words(seed: i64, shift: u32) -> impl Iterator<Item = u64> {
             .by_ref()
             .take(3)
             .fold(0, |word, y| word << shift ^ y.cast_unsigned())
-    })
-}
-
-/// Computes CRC-64 with the reflected ISO polynomial.
-fn crc64(bytes: &[u8]) -> u64 {
-    const POLYNOMIAL: u64 = 0xd8 << 56;
-    let divide = |rest: u64, _| (rest >> 1) ^ (POLYNOMIAL * (rest & 1));
-    !bytes.iter().fold(u64::MAX, |rest, byte| {
-        (0..8).fold(rest ^ u64::from(*byte), divide)
     })
 }
 

@@ -2,8 +2,8 @@
 
 use super::moment::Moment;
 use crate::kit::{Function, FunctionError};
+use pravo_cue::builtin::parse_duration;
 use pravo_model::schema::{Function as Signature, Parameter};
-use pravo_model::time::go_duration;
 use pravo_model::{Data, Entries, Number, Type};
 
 const MONTHS: [&str; 12] = [
@@ -67,7 +67,7 @@ impl Function for DurationParse {
 
     fn call(&self, arguments: &[Data]) -> Result<Data, FunctionError> {
         let text = arguments.first().and_then(Data::as_str).unwrap_or_default();
-        let nanos = go_duration::parse(text)
+        let nanos = parse_duration(text)
             .ok_or_else(|| refused(format!("{text:?} is not a duration such as 1h30m")))?;
         let whole = |unit: i64| Data::from(nanos / unit);
         let exact = |unit: i64| {

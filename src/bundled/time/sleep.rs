@@ -3,7 +3,7 @@
 use super::moment::Moment;
 use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Resource, Shape, Stop};
-use pravo_model::time::go_duration;
+use pravo_cue::builtin::parse_duration;
 use pravo_model::{Data, Entries};
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ impl Sleep {
         let Some(text) = object.text(name) else {
             return Ok(());
         };
-        let nanos = go_duration::parse(text).ok_or_else(|| {
+        let nanos = parse_duration(text).ok_or_else(|| {
             Fault::error(
                 format!("{text:?} is not a duration"),
                 "It must be a number with a unit, such as 30s, and less than 292 years.",
@@ -102,7 +102,7 @@ impl Resource for Sleep {
             .with("id", Moment::now().to_string());
         for (name, text) in DURATIONS.iter().zip(durations) {
             if let Some(text) = text {
-                go_duration::parse(text).ok_or_else(wrong)?;
+                parse_duration(text).ok_or_else(wrong)?;
                 object.set(name, text);
             }
         }

@@ -3,9 +3,9 @@
 
 use crate::context::Context;
 use crate::exit::Failure;
-use std::io::{self, Write};
+use pravo_engine::NewFile;
+use std::io;
 use std::path::Path;
-use tempfile::NamedTempFile;
 
 /// Writes a file that only its owner can read, unless there is no state yet.
 pub(super) fn write(context: &Context, path: &Path) -> Result<(), Failure> {
@@ -28,11 +28,8 @@ pub(super) fn write(context: &Context, path: &Path) -> Result<(), Failure> {
             return std::fs::write(&target, &text);
         }
 
-        let mut file = NamedTempFile::new_in(target.parent().unwrap_or(&target))?;
-        file.write_all(text.as_bytes())?;
-        file.as_file().sync_all()?;
-        file.persist(&target)?;
-        Ok(())
+        let file = NewFile::beside(&target, NewFile::PRIVATE)?;
+        file.with(&text)?.synced()?.replace()
     };
     attempt().map_err(|error| Failure::new(format!("cannot write {}: {error}", path.display())))
 }

@@ -25,7 +25,6 @@ pub(crate) fn print(ui: Ui, global: &GlobalFlags, commit: Option<&str>) {
 /// in any directory, so nothing can make it fail.
 pub(crate) fn as_opentofu(ui: Ui, global: &GlobalFlags, commit: Option<&str>) {
     let project = system::plain_project(&global.root).filter(|it| !it.is_cue());
-    let project = project.map(|it| it.with_options(|options| options.shares_lock_file = true));
     let providers = project.and_then(|it| it.locked_providers().ok());
     let providers = providers.unwrap_or_default();
 

@@ -9,7 +9,7 @@ use crate::path;
 use crate::problem::{Problem, Problems};
 use pravo_cue::builtin::path_matches;
 use pravo_cue::eval::Evaluator;
-use pravo_cue::syntax::attribute::arguments;
+use pravo_cue::syntax::attribute::{Argument, arguments};
 use pravo_cue::syntax::source::Pos;
 use pravo_cue::syntax::tree::{AttrId, Decl, DeclId, Tree};
 use std::sync::Arc;
@@ -302,12 +302,11 @@ fn attributes(tree: &Tree) -> Vec<(DeclId, AttrId)> {
 fn read_options(body: &str) -> Result<EmbedOptions, String> {
     let mut options = EmbedOptions::default();
     for argument in arguments(body) {
-        let value = argument.value();
-        match argument.key {
-            "file" if options.file.is_empty() => options.file = value,
-            "glob" if options.glob.is_empty() => options.glob = value,
-            "type" if options.kind.is_empty() => options.kind = value,
-            "" if value == "allowEmptyGlob" => options.allow_empty = true,
+        match argument {
+            Argument::Named("file", value) if options.file.is_empty() => options.file = value,
+            Argument::Named("glob", value) if options.glob.is_empty() => options.glob = value,
+            Argument::Named("type", value) if options.kind.is_empty() => options.kind = value,
+            Argument::Plain(flag) if flag == "allowEmptyGlob" => options.allow_empty = true,
             _ => {}
         }
     }

@@ -10,7 +10,7 @@ use super::host::{
     Purpose, Scalar, StructShape,
 };
 use super::kind::Kind;
-use super::library::FUNCTIONS;
+use super::registry::Function;
 use crate::eval::Evaluator;
 use crate::eval::error::{Arg, ErrId};
 use crate::eval::kind::{ArcType, Code};
@@ -23,12 +23,13 @@ use crate::openapi::{self, Request};
 use crate::print::{DataError, DataStyle, deeper, to_data};
 use crate::syntax::source::Pos;
 
-/// Runs the function of a call.
-pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
-    let Some(function) = FUNCTIONS.get(&(call.func.package, call.func.name)).copied() else {
-        return Ok(Val::UNSET);
-    };
+impl library::Adapter for Function {
+    fn run(&'static self, call: &mut library::Call<'_>) -> R<Val> {
+        run(self, call)
+    }
+}
 
+fn run(function: &'static Function, call: &mut library::Call<'_>) -> R<Val> {
     let mut host = EvaluatorHost {
         ev: call.ctx,
         values: Vec::new(),

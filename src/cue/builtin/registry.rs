@@ -4,24 +4,7 @@ use super::call::Call;
 use super::host::Outcome;
 use super::kind::Kind;
 use super::packages;
-
-/// A restriction of a parameter, written in CUE.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Constraint {
-    /// The constraint that an argument is unified with. Messages print it.
-    pub text: &'static str,
-    /// The default for an argument that is left out. It may be empty.
-    pub default_text: &'static str,
-}
-
-/// One parameter.
-#[derive(Clone, Copy, Debug)]
-pub struct Parameter {
-    /// The kinds that it accepts.
-    pub kind: Kind,
-    /// Further restriction.
-    pub constraint: Option<&'static Constraint>,
-}
+use crate::eval::library::Param;
 
 /// A function of a package.
 #[derive(Debug)]
@@ -29,7 +12,7 @@ pub struct Function {
     /// Name in the package.
     pub name: &'static str,
     /// Parameters in order.
-    pub parameters: &'static [Parameter],
+    pub parameters: &'static [Param],
     /// The kinds of the result. It is [`Kind::BOTTOM`] for a function that only succeeds or fails.
     pub result: Kind,
     /// If true, arguments are passed without selecting defaults, and may be incomplete.
@@ -71,22 +54,14 @@ pub fn by_short_name(short: &str) -> Option<&'static Package> {
         .find(|p| p.path.rsplit('/').next() == Some(short))
 }
 
-/// Returns a parameter of a kind.
-pub(super) const fn takes(kind: Kind) -> Parameter {
-    Parameter {
-        kind,
-        constraint: None,
-    }
-}
-
-pub(super) const ANY: Parameter = takes(Kind::TOP);
-pub(super) const STRING: Parameter = takes(Kind::STRING);
-pub(super) const BYTES: Parameter = takes(Kind(Kind::BYTES.0 | Kind::STRING.0));
-pub(super) const INT: Parameter = takes(Kind::INT);
-pub(super) const NUMBER: Parameter = takes(Kind::NUMBER);
-pub(super) const BOOL: Parameter = takes(Kind::BOOL);
-pub(super) const LIST: Parameter = takes(Kind::LIST);
-pub(super) const STRUCT: Parameter = takes(Kind::STRUCT);
+pub(super) const ANY: Param = Param::of(Kind::TOP);
+pub(super) const STRING: Param = Param::of(Kind::STRING);
+pub(super) const BYTES: Param = Param::of(Kind(Kind::BYTES.0 | Kind::STRING.0));
+pub(super) const INT: Param = Param::of(Kind::INT);
+pub(super) const NUMBER: Param = Param::of(Kind::NUMBER);
+pub(super) const BOOL: Param = Param::of(Kind::BOOL);
+pub(super) const LIST: Param = Param::of(Kind::LIST);
+pub(super) const STRUCT: Param = Param::of(Kind::STRUCT);
 
 /// Result kind of functions that return bytes.
 pub(super) const TO_BYTES: Kind = Kind(Kind::BYTES.0 | Kind::STRING.0);
@@ -94,7 +69,7 @@ pub(super) const TO_BYTES: Kind = Kind(Kind::BYTES.0 | Kind::STRING.0);
 /// Returns a function with ordinary arguments.
 pub(super) const fn function(
     name: &'static str,
-    parameters: &'static [Parameter],
+    parameters: &'static [Param],
     result: Kind,
     run: fn(&mut Call<'_>) -> Outcome,
 ) -> Member {
@@ -110,7 +85,7 @@ pub(super) const fn function(
 /// Returns a function whose arguments may be incomplete.
 pub(super) const fn schema_function(
     name: &'static str,
-    parameters: &'static [Parameter],
+    parameters: &'static [Param],
     result: Kind,
     run: fn(&mut Call<'_>) -> Outcome,
 ) -> Member {

@@ -5,7 +5,6 @@ mod data;
 mod expression;
 pub mod fill;
 pub(super) mod need;
-pub mod units;
 
 /// Changes the values of a loaded package.
 pub(crate) struct Editor<'e> {

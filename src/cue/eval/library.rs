@@ -21,7 +21,7 @@ pub type R<T> = Result<T, Yield>;
 /// it.
 pub trait Library: Send + Sync {
     /// Returns the standard package with this import path.
-    fn package(&self, path: &str) -> Option<&'static Package>;
+    fn package(&self, path: &str) -> Option<Package>;
 
     /// Returns the import path of the package that an expression can name without importing it,
     /// such as `encoding/json` for `json`.
@@ -39,7 +39,7 @@ pub struct Package {
     /// The import path, such as `encoding/json`.
     pub path: &'static str,
     /// The functions and constants with their names, in order.
-    pub items: &'static [(&'static str, Item)],
+    pub items: Vec<(&'static str, Item)>,
     /// A CUE struct literal with the members that are written in CUE. It may be empty.
     pub source: &'static str,
 }
@@ -55,7 +55,7 @@ pub enum Item {
 
 /// A function. If it returns a bool or bottom, it can be used as a validator by leaving out the
 /// first argument.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Func {
     /// The name, without the package.
     pub name: &'static str,
@@ -70,14 +70,27 @@ pub struct Func {
     pub non_concrete: bool,
     /// If true, arguments are not evaluated. The function reads them with [`Call::expr`].
     pub raw: bool,
-    /// The minor language version that added it, or 0.
-    pub added: u16,
-    /// The implementation. It returns [`Val::UNSET`] if it has no value.
-    pub call: fn(&mut Call<'_>) -> R<Val>,
+    /// The code that computes the result.
+    pub body: Body,
+}
+
+/// The code of a function. It returns [`Val::UNSET`] if it has no value.
+#[derive(Clone, Copy, Debug)]
+pub enum Body {
+    /// A function that works on the evaluator's own values.
+    Direct(fn(&mut Call<'_>) -> R<Val>),
+    /// An entry in the table of a library, which converts the arguments and the result.
+    Adapted(&'static dyn Adapter),
+}
+
+/// Runs a function that does not work on the evaluator's own values.
+pub trait Adapter: std::fmt::Debug + Sync {
+    /// Computes the result of a call.
+    fn run(&'static self, call: &mut Call<'_>) -> R<Val>;
 }
 
 /// A parameter of a function.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Param {
     /// The kinds that it accepts.
     pub kind: Kind,
@@ -109,7 +122,7 @@ pub struct Call<'a> {
     /// True if the first argument is a value to validate and not written in the call.
     pub is_validator: bool,
     /// The function.
-    pub func: &'static Func,
+    pub func: Func,
 }
 
 impl std::fmt::Debug for Call<'_> {
@@ -124,13 +137,13 @@ impl std::fmt::Debug for Call<'_> {
 /// The functions that values refer to by their ID.
 #[derive(Clone, Default)]
 pub(crate) struct Functions {
-    list: Vec<&'static Func>,
+    list: Vec<Func>,
     ids: FxHashMap<(&'static str, &'static str), FuncId>,
 }
 
 impl Functions {
     /// Returns the ID of a function, and adds the function if it is new.
-    pub(crate) fn id(&mut self, function: &'static Func) -> FuncId {
+    pub(crate) fn id(&mut self, function: Func) -> FuncId {
         let key = (function.package, function.name);
         *self.ids.entry(key).or_insert_with(|| {
             self.list.push(function);
@@ -138,7 +151,7 @@ impl Functions {
         })
     }
 
-    pub(crate) fn get(&self, id: FuncId) -> &'static Func {
+    pub(crate) fn get(&self, id: FuncId) -> Func {
         self.list[id.0 as usize]
     }
 }

@@ -38,7 +38,6 @@ enum Extent {
     Own,
     Shape,
     Regular,
-    All,
 }
 
 /// Finds the references of a value, and records the parts that are undecided.
@@ -88,16 +87,8 @@ impl Evaluator {
             .walk_references(guards, root, path, Extent::Shape, true)
     }
 
-    /// Like [`Evaluator::references`], but also for definitions, hidden fields and `let` clauses,
-    /// and with the whole source of each loop. The value must be evaluated again when any of these
-    /// changes.
-    pub fn all_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.tracer()
-            .walk_references(guards, root, path, Extent::All, false)
-    }
-
-    /// As [`Evaluator::all_references`], but without those of fields and elements that are vertices
-    /// of their own.
+    /// Returns the references of a value's own expressions, with the whole source of each loop.
+    /// Those of its fields and elements are left out.
     pub fn own_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
         self.tracer()
             .walk_references(guards, root, path, Extent::Own, false)

@@ -5,7 +5,6 @@ pub(crate) mod caches;
 pub(crate) mod errors;
 pub(crate) mod frames;
 mod paged;
-pub(crate) mod reads;
 pub(crate) mod stack;
 pub(crate) mod values;
 pub(crate) mod vertices;

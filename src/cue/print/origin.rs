@@ -5,7 +5,7 @@ use crate::eval::program::{Clause, Comprehension, DId, Decl, Expr, SId, XId};
 use crate::eval::vertex::{Item, VId};
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{
-    self, AttrId, CommentGroup, Decl as TreeDecl, DeclId, Field, LitKind, NodeId, Tree,
+    self, AttrId, CommentGroup, Decl as TreeDecl, DeclId, Field, LitKind, NodeId, Side, Tree,
 };
 
 /// Finds how a value was written: its order of fields, comments, attributes and aliases.
@@ -67,7 +67,7 @@ impl<'e> Origins<'e> {
             head.docs.extend(
                 tree.comments(NodeId::File)
                     .iter()
-                    .filter(|group| group.position == CommentGroup::BEFORE)
+                    .filter(|group| group.side == Side::Before)
                     .map(|group| Doc::of(tree, group)),
             );
             let mut attributes = Vec::new();
@@ -96,8 +96,8 @@ impl<'e> Origins<'e> {
     /// Returns the attributes that stand as members of the literals of a struct.
     pub(super) fn member_attributes(&self, v: VId) -> Vec<Attribute> {
         let mut out = Vec::new();
-        for info in self.ev.node(v).structs() {
-            add_new(&mut out, self.attributes_of_literal(info.lit));
+        for literal in self.ev.node(v).structs() {
+            add_new(&mut out, self.attributes_of_literal(*literal));
         }
         out
     }
@@ -360,10 +360,10 @@ pub(super) fn add_new(list: &mut Vec<Attribute>, more: Vec<Attribute>) {
     }
 }
 
-/// A doc comment, with its position in the declaration.
+/// A doc comment, with its side of the declaration.
 pub(super) struct Doc {
     pub(super) lines: Vec<String>,
-    pub(super) position: u8,
+    pub(super) side: Side,
     pub(super) rel: Rel,
 }
 
@@ -375,7 +375,7 @@ impl Doc {
                 .iter()
                 .map(|c| tree.text(c.text).to_owned())
                 .collect(),
-            position: group.position,
+            side: group.side,
             rel: group.list.first().map_or(Rel::Newline, |c| c.pos.rel()),
         }
     }
@@ -398,7 +398,7 @@ impl Doc {
 fn groups(tree: &Tree, node: NodeId) -> Vec<Doc> {
     tree.comments(node)
         .iter()
-        .filter(|g| g.doc)
+        .filter(|g| g.is_doc())
         .map(|g| Doc::of(tree, g))
         .collect()
 }

@@ -1,36 +1,25 @@
 //! The arguments of an attribute: `@name(first, key=value, "a, b")`.
 
+use std::fmt;
+
 use super::lexer::Lexer;
 use super::literal::{Content, unquote};
 use super::token::Tok;
 
 /// One argument of an attribute.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Argument<'a> {
-    /// The part before `=`. It is empty if there is none.
-    pub key: &'a str,
-    /// The part after `=`, as written.
-    pub raw: &'a str,
-    /// The whole argument, as written.
-    pub text: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Argument<'a> {
+    /// A value alone. A string literal is unquoted.
+    Plain(String),
+    /// A key, and the value after its `=`.
+    Named(&'a str, String),
 }
 
-impl Argument<'_> {
-    /// Returns the part after `=`, unquoted if it is a string literal.
-    pub fn value(&self) -> String {
-        match unquote(self.raw) {
-            Ok(Content::String(text)) => text,
-            Ok(Content::Bytes(bytes)) => String::from_utf8_lossy(&bytes).into_owned(),
-            _ => self.raw.to_owned(),
-        }
-    }
-
-    /// Returns the value of an argument that takes no key. If it has `=`, that is the whole
-    /// argument.
-    pub fn positional(&self) -> String {
-        match self.key {
-            "" => self.value(),
-            _ => self.text.to_owned(),
+impl fmt::Display for Argument<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Plain(value) => f.write_str(value),
+            Self::Named(key, value) => write!(f, "{key}={value}"),
         }
     }
 }
@@ -61,18 +50,22 @@ pub fn arguments(body: &str) -> Vec<Argument<'_>> {
             }
             _ => continue,
         };
-        let (key, from) = match equal.take() {
-            Some(at) => (&body[start..at], at + 1),
-            None => ("", start),
-        };
-        out.push(Argument {
-            key: key.trim(),
-            raw: body[from..end].trim(),
-            text: &body[start..end],
+        out.push(match equal.take() {
+            Some(at) => Argument::Named(body[start..at].trim(), value(&body[at + 1..end])),
+            None => Argument::Plain(value(&body[start..end])),
         });
         if token.tok == Tok::Eof {
             return out;
         }
         start = token.end;
+    }
+}
+
+fn value(written: &str) -> String {
+    let written = written.trim();
+    match unquote(written) {
+        Ok(Content::String(text)) => text,
+        Ok(Content::Bytes(bytes)) => String::from_utf8_lossy(&bytes).into_owned(),
+        Err(_) => written.to_owned(),
     }
 }

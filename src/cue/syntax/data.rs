@@ -6,7 +6,7 @@ use super::names::Names;
 use super::source::{FileId, Pos, Rel, Sources};
 use super::tree::{
     Comment, CommentGroup, Constraint, Decl, DeclId, Decls, Expr, ExprId, Exprs, Field, Import,
-    ImportSpec, ListCommas, LitKind, NodeId, Op, Run, Specs, Text, Tree,
+    ImportSpec, ListCommas, LitKind, NodeId, Op, Run, Side, Specs, Text, Touches, Tree,
 };
 
 /// The layout of a time: a constant of the package `time`, or its text.
@@ -259,9 +259,8 @@ impl DataBuilder {
             list.push(Comment { pos, text });
         }
         let group = CommentGroup {
-            doc: true,
-            line: false,
-            position: 0,
+            side: Side::Before,
+            touches: Touches::Next,
             list,
         };
         self.tree.comments.insert(NodeId::Decl(id), vec![group]);

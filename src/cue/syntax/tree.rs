@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 pub use node::{
     Alias, Attribute, Clause, Comment, CommentGroup, Constraint, Decl, Else, ElseKind, Expr, Field,
-    FieldExtra, Ident, Import, ImportSpec, ListCommas, LitKind, Op, PostfixAlias,
+    FieldExtra, Ident, Import, ImportSpec, ListCommas, LitKind, Op, PostfixAlias, Side, Touches,
 };
 
 use super::literal::{quote_label, unquote_string};
@@ -328,27 +328,6 @@ impl Tree {
     /// Returns true if any node has comments.
     pub fn has_comments(&self) -> bool {
         !self.comments.is_empty()
-    }
-
-    /// Returns all comments with their nodes and the nodes' places, in no order.
-    pub fn all_comments(&self) -> impl Iterator<Item = (NodeId, Pos, &[CommentGroup])> + '_ {
-        self.comments.iter().map(|(node, groups)| {
-            let pos = match *node {
-                NodeId::File => self
-                    .decl_list(self.decls)
-                    .first()
-                    .map_or(Pos::NONE, |d| self.decl_pos(*d)),
-                NodeId::Expr(e) => self.pos(e),
-                NodeId::Decl(d) => self.decl_pos(d),
-                NodeId::Clause(c) => self.clause(c).pos(),
-                NodeId::Spec(s) => {
-                    let spec = self.spec(s);
-                    spec.name.map_or(spec.path_pos, |n| n.pos)
-                }
-                NodeId::Attr(a) => self.attr(a).pos,
-            };
-            (*node, pos, groups.as_slice())
-        })
     }
 
     /// Returns the package clause of a file.

@@ -1,18 +1,33 @@
 //! The escapes of URLs, such as `%20`.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use super::quote::quote_bytes_go;
 
-/// Escapes all but letters, digits, `-._~` and the characters to keep.
-pub(crate) fn encode(text: &str, keep: &[u8]) -> String {
-    let mut out = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) || keep.contains(&byte) {
-            out.push(byte.into());
-        } else {
-            out += &format!("%{byte:02X}");
-        }
-    }
-    out
+/// All but letters, digits and `-._~`.
+const RESERVED: AsciiSet = NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
+
+/// Returns a string as one segment of the path of a URL.
+pub(crate) fn path_escape(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &RESERVED
+        .remove(b'$')
+        .remove(b'&')
+        .remove(b'+')
+        .remove(b':')
+        .remove(b'=')
+        .remove(b'@');
+    utf8_percent_encode(text, ESCAPED).to_string()
+}
+
+/// Returns a string as part of the query of a URL, where a space is `+`.
+pub fn query_escape(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &RESERVED.remove(b' ');
+    let escaped = utf8_percent_encode(text, ESCAPED).to_string();
+    escaped.replace(' ', "+")
 }
 
 /// Replaces each escape by its byte.

@@ -7,8 +7,8 @@
 use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::Storage;
-use pravo_model::Diagnostic;
 use pravo_model::terraform::LockInfo;
+use pravo_model::{Diagnostic, NewFile};
 use pravo_spec::terraform::Tfstate;
 use serde::de::IgnoredAny;
 use std::fs::{self, File};
@@ -72,9 +72,8 @@ pub(crate) fn describe_lock(
 ) -> Result<LockInfo, Error> {
     let target = storage.provider_dir.join(path);
     let create = || {
-        let file = tempfile::NamedTempFile::new_in(directory_of(&target))?;
-        file.as_file().write_all_at(own.to_text().as_bytes(), 0)?;
-        io::Result::Ok(file.persist_noclobber(&target)?)
+        let file = NewFile::beside(&target, NewFile::PRIVATE)?;
+        file.with(own.to_text())?.create()
     };
 
     loop {
@@ -82,7 +81,7 @@ pub(crate) fn describe_lock(
             return Ok(LockInfo::parse(&description));
         }
         match create() {
-            Ok(_) => return Ok(own.clone()),
+            Ok(()) => return Ok(own.clone()),
             Err(error) if error.kind() == ErrorKind::AlreadyExists && target.exists() => {}
             Err(error) => return Err(failure(&format!("write {path}"), &error)),
         }

@@ -72,7 +72,7 @@ impl UpstreamState {
         self.address()
     }
 
-    /// Returns its name without the settings of a server, as earlier releases have saved it.
+    /// Returns its name without the settings of a server. A saved plan may have only that.
     fn address(&self) -> String {
         match self {
             Self::State(location) => location.full_name(),

@@ -2,11 +2,10 @@
 
 use super::Invocation;
 use crate::error::Error;
-use pravo_model::{Event, InputFiles, Syntax};
+use pravo_model::{Event, InputFiles, NewFile, Syntax};
 use std::fmt::Display;
-use std::fs::{self, File, Permissions, TryLockError};
-use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::PermissionsExt;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -142,12 +141,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
     let directory = path.parent().unwrap_or(path);
     let attempt = || -> io::Result<()> {
         fs::create_dir_all(directory)?;
-        let mut file = tempfile::Builder::new()
-            .permissions(Permissions::from_mode(mode))
-            .tempfile_in(directory)?;
-        file.write_all(bytes)?;
-        file.persist(path)?;
-        Ok(())
+        NewFile::beside(path, mode)?.with(bytes)?.replace()
     };
     attempt().map_err(|error| Error::failed(format!("cannot write {}: {error}", path.display())))
 }

@@ -1,7 +1,7 @@
 //! The places in which plugins are looked for, with the choices that `init` has remembered.
 
 use crate::invocation::Invocation;
-use pravo_actors::plugins::{Bundled, ConfigLocations, LOCK_FILE, LockFile, Options as Places};
+use pravo_actors::plugins::{Bundled, ConfigLocations, LockFile, Options as Places};
 use std::path::PathBuf;
 
 /// The file with the values of `-plugin-dir`, one a line.
@@ -65,9 +65,7 @@ fn configuration(invocation: &Invocation) -> ConfigLocations {
 
 /// Returns the file that locks the providers of a root.
 pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
-    // Earlier releases gave a folder a lock file of pravo's own.
-    let has_own = invocation.files().exists(&invocation.root.join(LOCK_FILE));
-    if invocation.is_folder() && (invocation.options.shares_lock_file || !has_own) {
+    if invocation.is_folder() {
         LockFile::Shared
     } else {
         LockFile::Own
@@ -77,15 +75,8 @@ pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
 /// Returns the directories that `init` was told to take providers from. They also hold for the CUE
 /// that `pravo adopt` makes of the folder.
 pub(crate) fn plugin_dirs(invocation: &Invocation) -> Vec<PathBuf> {
-    // Earlier releases kept the file in the folder, whatever the data directory was.
-    let directories = [invocation.init_directory(), invocation.root.join(".pravo")];
-    let read = |directory: &PathBuf| {
-        invocation
-            .files()
-            .read_to_string(&directory.join(PLUGIN_DIRS))
-            .ok()
-    };
-    let text = directories.iter().find_map(read).unwrap_or_default();
+    let file = invocation.init_directory().join(PLUGIN_DIRS);
+    let text = invocation.files().read_to_string(&file).unwrap_or_default();
     let lines = text.lines().filter(|line| !line.is_empty());
     lines.map(PathBuf::from).collect()
 }

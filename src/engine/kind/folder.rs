@@ -11,6 +11,7 @@ mod init_record;
 pub(crate) mod installation;
 pub(crate) mod link;
 mod lock;
+mod migrate;
 mod plugins;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
@@ -19,8 +20,8 @@ mod switch;
 pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
-pub(crate) use dialect::dialect_for_export;
 pub use lock::ProviderLockOptions;
+pub(crate) use migrate::dialect_for_export;
 
 use super::{RootKind, Variables};
 use crate::context::Context;

@@ -35,9 +35,8 @@ pub struct ProjectOptions {
     /// For a Terraform folder, a local state file that takes the place of its backend, as with
     /// `-state`.
     pub state_file: Option<String>,
-    /// If true, a Terraform folder locks its providers in `.terraform.lock.hcl` even beside a
-    /// `pravo.lock.hcl`, and its `init` makes the directories by which other programs tell that it
-    /// has run.
+    /// If true, the `init` of a Terraform folder leaves the lock file and the directories by which
+    /// other programs tell that it has run.
     pub shares_lock_file: bool,
     /// The actor that locks, plans and the log record. The default is `PRAVO_ACTOR`.
     pub actor: Option<String>,

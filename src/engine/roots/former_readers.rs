@@ -88,7 +88,7 @@ impl Previews<'_> {
         destroys.peek()?;
         let removes = destroys.any(|it| it.removed);
 
-        // An earlier release has recorded no names. A reader of a replaced object follows it.
+        // Without recorded names, each may be held. A reader of a replaced object follows it.
         let is_held = |name: &&String| {
             recorded.is_none_or(|it| it.contains(name))
                 && (removes || present.is_none_or(|it| !it.contains(name)))

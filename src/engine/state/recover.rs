@@ -93,8 +93,8 @@ impl StateEditor {
     }
 }
 
-/// Tells what an encrypted file without a signature is. An apply of an earlier release has left it
-/// if the log has that apply as unfinished. Otherwise it is the backup of an edit.
+/// Tells what an encrypted file without a signature is. An apply has left it if the log has that
+/// apply as unfinished. Otherwise it is the backup of an edit.
 fn unsigned(context: &Context, state: &State, recovery: &Recovery) -> Result<StateEdit, Error> {
     Ok(match context.wait(state.transaction(&recovery.txn))? {
         Some(it) if matches!(it.status, Status::Running | Status::Failed) => StateEdit::Recover,

@@ -54,8 +54,8 @@ impl State {
             .is_some_and(|seal| !seal.requires_policy_list())
         {
             verified.warnings.push(format!(
-                "an earlier version sealed this state, so a fresh machine may not notice a \
-                 removed policy; let an admin run {}",
+                "this state has no signed list of its policies, so a fresh machine may not notice \
+                 a removed policy; let an admin run {}",
                 self.context.command("protect rekey")
             ));
         }

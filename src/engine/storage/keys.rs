@@ -3,15 +3,14 @@
 use super::{Storage, seen};
 use crate::error::Error;
 use crate::platform;
-use pravo_model::StateLocation;
+use pravo_model::{NewFile, StateLocation};
 use pravo_seal::{Access, Identity, Member, READERS_FILE, Readers, Sealed, file};
 use pravo_store::State;
-use std::fs::{self, DirBuilder};
-use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tempfile::NamedTempFile;
 
 const IDENTITY: &str = "identity.txt";
 
@@ -92,7 +91,7 @@ impl Storage {
         }
     }
 
-    fn readers_file(&self) -> PathBuf {
+    pub(super) fn readers_file(&self) -> PathBuf {
         self.access_root().join(READERS_FILE)
     }
 
@@ -103,20 +102,6 @@ impl Storage {
             && let Err(error) = crate::invocation::write(&path, IGNORED.as_bytes(), 0o666)
         {
             tracing::debug!(%error, "the root has no {IGNORE_FILE}");
-        }
-    }
-
-    /// Replaces the `.gitignore` with which an earlier release hid the readers file from git.
-    pub(crate) fn uncover_readers_file(&self) {
-        let path = self.access_root().join(IGNORE_FILE);
-        if self.readers_file().exists()
-            && fs::read(&path).is_ok_and(|it| it == b"*\n")
-            && fs::write(&path, IGNORED).is_ok()
-        {
-            self.warn_once(format!(
-                "{IGNORE_FILE} no longer hides {READERS_FILE} from git; commit that file, or \
-                 other clones write new states in the clear"
-            ));
         }
     }
 
@@ -234,9 +219,10 @@ impl Storage {
     /// Writes a new identity, never over another. Returns its path.
     pub(crate) fn save_identity(&self, identity: &Identity) -> Result<PathBuf, Error> {
         let path = self.config_dir()?.join(IDENTITY);
-        match beside(&path, &identity.to_text()).and_then(|file| Ok(file.persist_noclobber(&path)?))
-        {
-            Ok(_) => Ok(path),
+        let saved = NewFile::in_private_directory(&path)
+            .and_then(|file| file.with(&*identity.to_text())?.synced()?.create());
+        match saved {
+            Ok(()) => Ok(path),
             Err(_) if path.exists() => Err(Error::failed(format!(
                 "{} exists and may be the only key to a state; set PRAVO_CONFIG_DIR to make \
                  another identity",
@@ -277,16 +263,4 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, Error> {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(format!("{} cannot be read: {error}", path.display()).into()),
     }
-}
-
-/// Writes a temporary file beside a path, for its owner alone.
-pub(super) fn beside(path: &Path, text: &str) -> io::Result<NamedTempFile> {
-    let directory = path.parent().unwrap_or(path);
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(directory)?;
-    let mut file = NamedTempFile::new_in(directory)?;
-    file.write_all(text.as_bytes())?;
-    file.as_file().sync_all().map(|()| file)
 }

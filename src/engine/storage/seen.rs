@@ -4,8 +4,9 @@
 //! bucket, only a machine that remembers the newer version can tell.
 
 use super::Storage;
-use super::keys::{beside, read};
+use super::keys::read;
 use crate::error::Error;
+use pravo_model::NewFile;
 use pravo_model::{StateLocation, hash, json};
 use pravo_seal::{Sealed, Seen};
 use std::fs::{self, File};
@@ -99,7 +100,10 @@ fn add(file: &Path, news: Seen) -> io::Result<()> {
     let mut seen = before.clone().unwrap_or_default();
     seen.merge(news);
     if before.as_ref() != Some(&seen) {
-        beside(file, &serde_json::to_string(&seen)?)?.persist(file)?;
+        let new = NewFile::in_private_directory(file)?;
+        new.with(serde_json::to_string(&seen)?)?
+            .synced()?
+            .replace()?;
     }
     Ok(())
 }

@@ -25,7 +25,7 @@ pub(super) fn assign(
             .is_ok_and(|author| author.key == key)
     });
 
-    // A plan of an earlier release does not say who wrote what.
+    // A plan without `authors` does not say who wrote what.
     let vague = earlier
         .iter()
         .map(|it| &it.summary)
@@ -45,6 +45,7 @@ pub(super) fn assign(
         change.by.extend(suspects.iter().cloned());
     }
 
+    // The summary's signature covers these names. So they still count if `authors` is removed.
     let others = authors
         .names()
         .filter(|name| Some(*name) != summary.actor.as_ref());

@@ -40,7 +40,7 @@ pub(super) struct TestState {
 #[derive(Serialize, Deserialize)]
 pub(super) struct CleanupManifest {
     pub(super) id: String,
-    /// The root, if others may share its shelf. Earlier releases did not name it.
+    /// The root, if others may share its shelf.
     #[serde(default)]
     root: Option<String>,
     /// The digest of its files, if it is in no git checkout.

@@ -64,7 +64,7 @@ impl<'a> BlockGraph<'a> {
 
     /// Returns the list of a deposed object of a record, which has used these nodes.
     pub(super) fn of_deposed(&self, record: &Record, used: &[Address]) -> Vec<&str> {
-        // Earlier releases did not record them.
+        // An empty list may mean that they were not recorded.
         if used.is_empty() {
             return self.of_record(record);
         }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 /// Returns true if the `present` file says all that a `new` one would say, and nothing else.
 ///
 /// The order does not count, nor does a field that one tool leaves out where the other writes its
-/// default. Terraform also marks what a schema calls sensitive, and older releases keep no
+/// default. Terraform also marks what a schema calls sensitive, and before 1.12 it keeps no
 /// identity.
 pub(crate) fn has_same_contents(present: &str, new: &str) -> bool {
     let Some((present, new)) = contents(present).zip(contents(new)) else {

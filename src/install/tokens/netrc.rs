@@ -2,6 +2,7 @@
 
 use super::Credential;
 use crate::http_client::host;
+use pravo_model::encoding::decode;
 use pravo_provider::find::config::Secret;
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -31,12 +32,11 @@ impl Netrc {
 
         let bytes = std::fs::read(&file)
             .map_err(|error| format!("has no login: cannot read {}: {error}", file.display()))?;
-        Ok(Self::parse(&String::from_utf8_lossy(&bytes)))
+        Ok(Self::parse(&decode(bytes).text))
     }
 
     fn parse(text: &str) -> Self {
-        let lines = text.trim_start_matches('\u{feff}').lines();
-        let mut words = lines.flat_map(|line| {
+        let mut words = text.lines().flat_map(|line| {
             line.split_whitespace()
                 .take_while(|it| !it.starts_with('#'))
         });

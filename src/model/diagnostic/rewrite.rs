@@ -59,16 +59,6 @@ impl Diagnostic {
         }
     }
 
-    /// Replaces every command that its help suggests.
-    pub fn map_commands(&mut self, change: &dyn Fn(&str) -> String) {
-        for help in &mut self.parts.help {
-            help.command = help.command.as_deref().map(change);
-        }
-        for cause in &mut self.parts.causes {
-            cause.map_commands(change);
-        }
-    }
-
     /// Replaces every position in it, for a file that was loaded under another name.
     pub fn map_positions(&mut self, change: &dyn Fn(&Position) -> Position) {
         let positions = self.positions();

@@ -33,17 +33,16 @@ use serde::{Deserialize, Serialize};
 pub struct TfstateSync {
     /// The workspace that the state belongs to.
     workspace: String,
-    /// The digest of the place in Terraform's backend that it belongs to. Earlier releases wrote
-    /// none.
+    /// The digest of the place in Terraform's backend that it belongs to, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<String>,
-    /// The tool that has made its objects. Earlier releases wrote none.
+    /// The tool that has made its objects, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     dialect: Option<Dialect>,
     /// The version of the state file that was imported last. It has no digest while an import is
     /// unfinished.
     tfstate: Option<TfstateVersion>,
-    /// The transaction of that import. Earlier releases wrote none.
+    /// The transaction of that import, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     imported_by: Option<TransactionId>,
     /// True if pravo has begun an apply or an edit since then.
@@ -62,7 +61,7 @@ pub struct TfstateSync {
     /// The versions of the state file that pravo has written since the import.
     #[serde(skip_serializing_if = "Option::is_none")]
     published: Option<PublishedVersions>,
-    /// The highest serial number that was given out since the import. Earlier releases wrote none.
+    /// The highest serial number that was given out since the import, if that was noted.
     #[serde(skip_serializing_if = "Option::is_none")]
     highest_serial: Option<u64>,
     /// The transactions after this ID are newer than the last version of the file.
@@ -124,12 +123,12 @@ impl TfstateSync {
         &self.workspace
     }
 
-    /// Returns the digest of the place that it belongs to. Earlier releases wrote none.
+    /// Returns the digest of the place that it belongs to, if that is known.
     pub fn place(&self) -> Option<&str> {
         self.place.as_deref()
     }
 
-    /// Returns the tool that has made its objects. Earlier releases wrote none.
+    /// Returns the tool that has made its objects, if that is known.
     pub fn dialect(&self) -> Option<Dialect> {
         self.dialect
     }
@@ -157,7 +156,7 @@ impl TfstateSync {
         self.tfstate.as_ref().map_or("", |it| &it.sha256)
     }
 
-    /// Returns the transaction of that import. Earlier releases wrote none.
+    /// Returns the transaction of that import, if that is known.
     pub fn imported_by(&self) -> Option<&TransactionId> {
         self.imported_by.as_ref()
     }

@@ -20,9 +20,9 @@ pub struct CarriedWrites {
     pub refreshes: BTreeMap<Address, CarriedRefresh>,
     /// The locks of stopped applies that hide no unknown outcome, and can be removed.
     pub left_locks: BTreeSet<Address>,
-    /// The records that a plan of an earlier release has imported, and that are to be removed.
+    /// The records whose import no apply has confirmed, and that are to be removed.
     pub undone_imports: BTreeSet<Address>,
-    /// The records that a plan of an earlier release has moved, and that are to go back.
+    /// The records whose move no apply has confirmed, and that are to go back.
     pub undone_moves: BTreeSet<Address>,
 }
 

@@ -16,7 +16,7 @@ pub struct ProviderConfig {
     /// `None` for an empty configuration.
     pub digest: Option<String>,
     /// The origins of the secrets that the digest leaves out. It is `None` for an empty
-    /// configuration, and in the records of earlier releases.
+    /// configuration, and if they were not recorded.
     pub secrets: Option<Arc<SecretOrigins>>,
     /// The digest of the text and the plain values that are combined with those secrets. It shows
     /// an edit, but is not used to tell instances apart.
@@ -90,7 +90,7 @@ impl ProviderConfig {
         let digest: Option<String> = fields.optional("provider_config")?;
         let is_hidden = fields.optional("provider_config_hidden")? == Some(true);
 
-        // An earlier release keeps this field as it is when it gives the record another instance.
+        // The origins hold only for the instance that they name.
         let stored: Option<StoredOrigins> = fields.optional("provider_secrets")?;
         let stored = stored.filter(|stored| stored.instance == instance);
         let plain_parts = stored.as_ref().and_then(|it| it.plain_parts.clone());

@@ -63,7 +63,7 @@ impl LockInfo {
     }
 
     /// Returns true if pravo has taken the lock. GitLab answers with the note of the request, which
-    /// then has another ID. The notes of earlier releases have none.
+    /// then has another ID. A note may also have no ID.
     pub fn is_of_pravo(&self) -> bool {
         self.info == NOTE || self.info == self.to_reason()
     }

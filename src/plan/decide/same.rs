@@ -84,8 +84,7 @@ pub fn is_imported(record: &Record) -> bool {
     record.extras.is_imported || record.extras.imported.is_some()
 }
 
-/// Returns true if two records are the halves of a move that is running, or that was killed in an
-/// earlier release.
+/// Returns true if two records are the halves of a move that is running, or that was killed.
 pub fn is_copy(one: &Record, other: &Record) -> bool {
     let comes_from = |new: &Record, old: &Record| new.extras.moved_from.contains(&old.addr);
     (comes_from(one, other) || comes_from(other, one))

@@ -23,11 +23,11 @@ pub struct ObservedJobs {
     /// A digest of the outputs, and of the resources that the plan does not change.
     pub digest: Option<String>,
     /// The digest of the file that the state of a folder had imported last, which is empty if there
-    /// was none. Earlier releases have not saved it.
+    /// was none. `None` means that it was not noted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub imported_tfstate: Option<String>,
     /// A text that sorts before the ID of each apply that had not ended when the plan began.
-    /// Earlier releases have not saved it.
+    /// `None` means that it was not noted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_start: Option<String>,
     /// True if the mark was that of this job before anything else was read. No older job can have

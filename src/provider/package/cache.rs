@@ -5,14 +5,14 @@
 //! can't bring entries along.
 
 use super::{checksum, files, sha256};
+use pravo_model::NewFile;
 use pravo_model::hash::hex;
 use std::fs::{self, Metadata};
-use std::io::{self, Write as _};
+use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
-use tempfile::NamedTempFile;
 
 /// The number of nanoseconds between two writes that guarantees different timestamps, on file
 /// systems with and without fractions of seconds.
@@ -100,14 +100,15 @@ fn look_up_or(
     {
         return Ok(sum.to_owned());
     }
-    let draft = new_entry(cache);
+    let draft = NewFile::in_private_directory(&entry);
     let sum = compute()?;
     let stored = draft.and_then(|mut draft| {
         // A write during the tick in which hashing began might leave the times as they are.
-        let began = change_time(&draft.as_file().metadata()?);
+        let began = change_time(&draft.file().metadata()?);
         if before.stable_from <= began && Snapshot::of(package)?.digest == before.digest {
-            writeln!(draft, "{} {sum}", before.digest)?;
-            draft.persist(entry)?;
+            draft
+                .with(format!("{} {sum}\n", before.digest))?
+                .replace()?;
         }
         Ok(())
     });
@@ -115,14 +116,6 @@ fn look_up_or(
         tracing::debug!(%error, "the checksum of a plugin could not be cached");
     }
     Ok(sum)
-}
-
-fn new_entry(cache: &Path) -> io::Result<NamedTempFile> {
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(cache)?;
-    NamedTempFile::new_in(cache)
 }
 
 /// The file system metadata of a package's files.

@@ -13,8 +13,7 @@ use std::sync::atomic::Ordering;
 const NEWEST: usize = 8;
 
 impl Sealed {
-    /// Returns true if the keyring says that the state has a list of its policies. An earlier
-    /// version wrote none.
+    /// Returns true if the keyring says that the state has a list of its policies.
     pub fn requires_policy_list(&self) -> bool {
         self.keys().keyring.policy_list
     }

@@ -53,9 +53,6 @@ const DIRECTORY: &str = "cue.mod/gen";
 /// that ending.
 const SCHEMA_FILE: &str = "schema.pravo";
 
-/// The name that earlier releases gave that file. It is read until `init` replaces it.
-pub const EARLIER_SCHEMA_FILE: &str = "schema.json";
-
 /// A file to write, relative to a root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GeneratedFile {
@@ -148,16 +145,7 @@ pub fn stored_schema(
 /// # Errors
 /// Fails if `source` is not a valid source address.
 pub fn schema_path(schemas: &Path, source: &str) -> Result<PathBuf, String> {
-    Ok(schema_in(&schemas.join(import_path(source)?)))
-}
-
-fn schema_in(package: &Path) -> PathBuf {
-    let earlier = package.join(EARLIER_SCHEMA_FILE);
-    if earlier.is_file() {
-        earlier
-    } else {
-        package.join(SCHEMA_FILE)
-    }
+    Ok(schemas.join(import_path(source)?).join(SCHEMA_FILE))
 }
 
 /// Returns the directory of the packages that are generated for a root in CUE.
@@ -170,7 +158,7 @@ pub fn generated_sources(schemas: &Path) -> Vec<String> {
     let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
     while let Some(path) = open.pop() {
         let directory = schemas.join(&path);
-        if schema_in(&directory).is_file() {
+        if directory.join(SCHEMA_FILE).is_file() {
             sources.extend(source_of_import(path.trim_end_matches('/')));
         } else if path.matches('/').count() < 5 {
             let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();

@@ -1,12 +1,12 @@
 //! The directory of the evaluation cache. Its files may be deleted at any time.
 
 use crate::cue::specification::LoadOptions;
+use pravo_model::NewFile;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 use std::fs;
-use std::io::{self, Write};
-use std::os::unix::fs::DirBuilderExt;
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The first bytes of a cache file. The digest of the rest follows.
@@ -67,15 +67,11 @@ impl Cache {
     /// Writes an entry atomically.
     pub(super) fn write<T: Serialize>(&self, options: &LoadOptions, value: &T) -> io::Result<()> {
         let payload = postcard::to_allocvec(value).map_err(io::Error::other)?;
-        fs::DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(&self.directory)?;
-        let mut file = tempfile::NamedTempFile::new_in(&self.directory)?;
-        file.write_all(MAGIC)?;
-        file.write_all(&Sha256::digest(&payload))?;
-        file.write_all(&payload)?;
-        file.persist(self.file(options))?;
+        NewFile::in_private_directory(&self.file(options))?
+            .with(MAGIC)?
+            .with(Sha256::digest(&payload))?
+            .with(payload)?
+            .replace()?;
         thin(&self.directory)
     }
 }

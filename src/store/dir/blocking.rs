@@ -15,9 +15,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The prefix of the temporary files that an earlier release leaves when it is killed.
-const TEMPORARY: &str = ".tmp-";
-
 /// A test hook that is called with the name of each step. An error simulates the death of the
 /// process.
 #[cfg(test)]
@@ -277,8 +274,7 @@ impl Root {
                 let problem = "has a name that pravo never gives; move it away".to_owned();
                 Error::Broken { file, problem }
             })?;
-            let left = name.starts_with(TEMPORARY) || name.ends_with(swap::ENDING);
-            if left {
+            if name.ends_with(swap::ENDING) {
                 self.clean(&entry.path());
             } else if directory.is_empty() && entry.file_type().map_err(failed)?.is_dir() {
                 // Only the root has subdirectories. Elsewhere a directory is in the way of an

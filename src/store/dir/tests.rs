@@ -117,17 +117,17 @@ fn leftovers_are_not_listed_and_the_next_writer_removes_them() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     fs::create_dir(path.join("locks")).unwrap();
-    let left = [".tmp-1-1", "outputs.json.swap", "locks/a.lock.swap"];
+    let left = ["a.json.swap", "outputs.json.swap", "locks/a.lock.swap"];
     for name in left {
         fs::write(path.join(name), "half").unwrap();
     }
     fs::write(path.join("outputs.json"), "{}").unwrap();
     assert_eq!(root(path).list("").unwrap(), ["outputs.json"]);
     assert_eq!(names(path).len(), 4);
-    let held = fs::File::open(path.join(".tmp-1-1")).unwrap();
+    let held = fs::File::open(path.join("a.json.swap")).unwrap();
     held.lock().unwrap();
     root(path).prepare().unwrap();
-    let want = [".tmp-1-1", "locks", "outputs.json"].map(str::to_owned);
+    let want = ["a.json.swap", "locks", "outputs.json"].map(str::to_owned);
     assert_eq!(
         names(path),
         want.into(),

@@ -49,7 +49,6 @@ impl Locker {
             return Ok(UnlockOutcome::Live(Box::new(found.value)));
         }
         if let Some(released) = self.drop_lock(&found).await? {
-            self.state.remove_journals(&found.txn).await;
             return Ok(UnlockOutcome::Released(released));
         }
         Err(self.state.conflict(&lock_key(addr)))
@@ -75,9 +74,6 @@ impl Locker {
                 released.extend(self.drop_lock(&found).await?);
             }
         }
-        let locks = released.iter().filter_map(|one| one.lock.as_ref());
-        let stopped: Vec<_> = locks.filter_map(|lock| lock.txn.as_ref()).collect();
-        self.state.remove_journals(stopped).await;
         Ok(released)
     }
 

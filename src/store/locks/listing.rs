@@ -2,7 +2,7 @@
 //!
 //! The transaction of such an apply lists its locks. This module reads a growing sample, and when
 //! it meets a live apply for the second time, it skips all that the apply lists. Reservations, the
-//! locks of stopped applies and those of earlier releases are all read.
+//! locks of stopped applies and those that no transaction lists are all read.
 
 use super::read::ListedLocks;
 use super::{Locker, lock_key};

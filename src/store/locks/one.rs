@@ -116,7 +116,6 @@ impl Locker {
         } else {
             self.inherit_mark(found, &mut lock).await?;
         }
-        self.inherit_journal(found);
         let key = lock_key(&found.addr);
         let (text, durability) = (lock.to_text(), Durability::Synced);
         let written = self.state.replace(&key, text, &found.version, durability);

@@ -1,6 +1,6 @@
 //! Reads the locks of a state, and names their objects.
 
-use super::legacy;
+use super::migrate;
 use crate::state::is_own;
 use crate::{Error, Listing, Object, State, Version, Versioned, mutex};
 use pravo_model::{Address, Lock, name};
@@ -92,7 +92,7 @@ impl State {
         let is_blank = object.bytes.iter().all(|byte| *byte == 0);
         let value = match addr.filter(|_| is_blank) {
             Some(addr) => Ok(Lock::lost(addr.clone())),
-            None => Lock::parse(&object.bytes).and_then(|lock| legacy::addressed(lock, addr)),
+            None => Lock::parse(&object.bytes).and_then(|lock| migrate::addressed(lock, addr)),
         };
 
         match value {

@@ -8,7 +8,6 @@ use pravo_model::transaction::{ApplyScope, ForcedChanges, short_hash};
 use pravo_model::{Address, LeaseStatus, Lock, LockKind, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -44,7 +43,7 @@ impl fmt::Display for RunningApply {
 
 impl Locker {
     /// Returns the applies that hold the live locks of a listing, the oldest first.
-    pub async fn running_applies(&self, listing: &LockListing) -> Vec<RunningApply> {
+    pub fn running_applies(&self, listing: &LockListing) -> Vec<RunningApply> {
         let read = listing.read.found.iter().map(|stored| &stored.value);
         let mut by_txn = BTreeMap::new();
         for lock in read.chain(&listing.skipped) {
@@ -71,23 +70,7 @@ impl Locker {
         // One that has no node yet, or none any more, is not at work.
         applies
             .retain(|it| !it.nodes.is_empty() && self.lease_status(&it.lock) != LeaseStatus::Stale);
-        if self.holder.commit.is_some() {
-            self.complete_commits(&mut applies).await;
-        }
         applies
-    }
-
-    /// Looks for the commits that the locks don't name. Earlier releases have them only in the log.
-    async fn complete_commits(&self, applies: &mut [RunningApply]) {
-        let lacking = applies.iter().filter(|it| it.lock.holder.commit.is_none());
-        let ids = lacking.map(|it| it.txn.clone()).collect();
-        let authors = self.state.authors(ids).await;
-
-        for apply in applies {
-            if let Some(author) = authors.get(&apply.txn) {
-                Arc::make_mut(&mut apply.lock.holder).commit = author.commit.clone();
-            }
-        }
     }
 
     /// Returns what an apply changes only because of `-replace`, once it has begun.

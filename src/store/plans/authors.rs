@@ -10,8 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Authors {
     /// The changes of resources, outputs and policies, by what they change.
     pub changes: BTreeMap<String, AuthoredChange>,
-    /// The signature of the key that stored the plan. It is apart from that of the summary, which
-    /// earlier releases have to verify.
+    /// The signature of the key that stored the plan. It is apart from that of the summary.
     pub signature: String,
 }
 
@@ -45,7 +44,7 @@ impl Summary {
         }
     }
 
-    /// Returns the actors whom earlier releases take for the authors.
+    /// Returns the actors who count as the authors of a plan without [`Authors`].
     pub fn actors(&self) -> impl Iterator<Item = &String> {
         self.actor.iter().chain(&self.coauthors)
     }

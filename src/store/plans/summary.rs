@@ -65,8 +65,8 @@ pub struct Summary {
     /// The moves that its apply makes first. The other fields have the addresses after them.
     #[serde(default, skip_serializing_if = "CarriedWrites::is_empty")]
     pub carried: CarriedWrites,
-    /// What it expects of those records beside their revisions. Earlier releases wrote only the
-    /// next field, and marked their imports.
+    /// What it expects of those records beside their revisions. Without it, the next field and the
+    /// marks of imports count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<ExpectedDetails>,
     /// See [`ExpectedDetails::refreshed`].

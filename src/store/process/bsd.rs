@@ -24,11 +24,7 @@ pub(super) fn start_of(pid: u32) -> Option<String> {
     if field("stat=").starts_with('Z') {
         return None;
     }
-    let mut start = field("lstart=");
-    if !start.is_empty() {
-        start.push_str(super::IN_UTC);
-    }
-    Some(start)
+    Some(field("lstart="))
 }
 
 fn say(program: &str, arguments: &[&str]) -> Option<String> {

@@ -85,15 +85,7 @@ fn gunzip(call: &Call<'_>) -> Result<Value> {
 }
 
 fn url_encode(call: &Call<'_>) -> Result<Value> {
-    let mut out = String::new();
-    for byte in call.string(0)?.bytes() {
-        match byte {
-            b' ' => out.push('+'),
-            _ if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) => out.push(byte.into()),
-            _ => out.push_str(&format!("%{byte:02X}")),
-        }
-    }
-    Ok(out.into())
+    Ok(pravo_cue::builtin::query_escape(call.string(0)?).into())
 }
 
 fn url_decode(call: &Call<'_>) -> Result<Value> {

@@ -9,7 +9,7 @@ use crate::limits::check_elements;
 use crate::value::Value;
 use pravo_cue::regexp::quote_meta;
 use pravo_model::Type;
-use pravo_model::file_path::clean;
+use pravo_model::file_path::{clean, relative};
 
 /// As in Terraform, the directory is joined to the pattern first, so it may have wildcards too.
 pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
@@ -59,16 +59,6 @@ pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
         }
     }
     Ok(Value::set(Type::String, found))
-}
-
-/// Returns the way from a directory to a path, by their texts alone. Both are clean.
-fn relative(directory: &str, path: &str) -> String {
-    let steps = |text| Vec::from_iter(str::split(text, '/').filter(|it| !matches!(*it, "" | ".")));
-    let (from, to) = (steps(directory), steps(path));
-
-    let shared = from.iter().zip(&to).take_while(|(a, b)| a == b).count();
-    let up = std::iter::repeat_n("..", from.len() - shared);
-    clean(&Vec::from_iter(up.chain(to[shared..].iter().copied())).join("/"))
 }
 
 fn to_regexp(pattern: &str, rules: Rules) -> Result<String> {

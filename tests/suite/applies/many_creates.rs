@@ -27,14 +27,6 @@ fn start(estate: &Estate) -> Child {
     command.spawn().unwrap()
 }
 
-fn journals(estate: &Estate) -> Vec<PathBuf> {
-    let files = fs::read_dir(estate.world.dir.join("pravo.state/txn")).unwrap();
-    let paths = files.map(|file| file.unwrap().path());
-    paths
-        .filter(|path| path.extension().unwrap() == "creates")
-        .collect()
-}
-
 /// The nodes of which a plan warns that they may have been created.
 fn in_doubt(estate: &Estate) -> BTreeSet<String> {
     let reported = estate.ends(0, "plan");
@@ -115,7 +107,6 @@ fn the_shared_locks_and_the_journal_of_an_earlier_release_are_read_and_taken_ove
     assert!(in_doubt(&estate).iter().eq(journal.lines()));
     estate.apply();
     has(&estate.ends(0, "state locks"), "No locks");
-    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
 }
 
 #[test]
@@ -206,7 +197,7 @@ fn a_single_permit_means_one_call_at_a_time() {
 }
 
 #[test]
-fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
+fn the_journal_of_a_killed_apply_holds_until_its_last_lock_goes() {
     let mut estate = fresh(&things(many(), 1));
     killed_in_earlier_format(&mut estate);
     let mut begun = in_doubt(&estate);
@@ -214,7 +205,7 @@ fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
     estate.ends(0, &format!("state unlock {first}"));
     assert_eq!(in_doubt(&estate), begun);
     estate.ends(0, "state unlock --stale");
-    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
+    assert_eq!(in_doubt(&estate), BTreeSet::new());
 }
 
 #[test]

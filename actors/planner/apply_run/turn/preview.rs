@@ -42,7 +42,7 @@ impl PreviewedTurn<'_> {
 
         // The locks come first, so that an apply which ends in between shows in the records.
         let listing = locker.lock_listing().await?;
-        let running = locker.running_applies(&listing).await;
+        let running = locker.running_applies(&listing);
         let (older, _) = self.job_order().split_older(running);
         Ok(!older.is_empty()
             || has_missed(locker, rules, preview, listing).await?

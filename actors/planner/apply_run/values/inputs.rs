@@ -52,7 +52,7 @@ impl ApplyRun<'_> {
                 .or_else(|| Some(carried?.record.object_digest()))
             {
                 Some(digest) => !record.has_object_digest(&digest),
-                // Earlier releases kept no digest of an answer.
+                // Without a digest of its answer, the time has to tell.
                 None if record.mode == Mode::Data => record.updated_at > planned_at,
                 None => plan.evaluation.is_some() || record.updated_at > planned_at,
             }

@@ -15,6 +15,7 @@ use aws_smithy_runtime_api::client::http::{
 };
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 use pravo_model::BucketLocation;
+use pravo_model::encoding::decode;
 use pravo_model::proxy::{ProxyRules, exceptions};
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
@@ -74,15 +75,14 @@ impl Connections {
         };
         let bytes = std::fs::read(bundle);
         let bytes = bytes.map_err(|error| wrong(&format!("can't be read: {error}")))?;
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode(bytes).text;
         // The SDK panics on a certificate that it can't use.
         let is_usable = |pem: &&str| {
             let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
             let is_root = |der| RootCertStore::empty().add(der).is_ok();
             all.is_ok_and(|all| !all.is_empty() && all.into_iter().all(is_root))
         };
-        let pems = text.trim_start_matches('\u{feff}');
-        let pems = pems.split_inclusive("-----END CERTIFICATE-----");
+        let pems = text.split_inclusive("-----END CERTIFICATE-----");
         let usable: Vec<&str> = pems.filter(is_usable).collect();
         if usable.is_empty() {
             return Err(wrong(&"holds no certificate in PEM format"));

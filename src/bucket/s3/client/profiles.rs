@@ -5,6 +5,7 @@ use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
 use aws_sdk_s3::config::Region;
 use aws_types::os_shim_internal::{Env, Fs};
 use pravo_model::BucketLocation;
+use pravo_model::encoding::decode;
 use std::error::Error;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -180,12 +181,11 @@ fn expand_home(path: String) -> String {
 
 /// Returns the text of a file, if the SDK would refuse it as it is.
 fn for_sdk(bytes: &[u8]) -> Option<String> {
-    let text = decoded(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes).into_owned());
-    let text = without_repeated_sso_settings(&text);
+    let text = without_repeated_sso_settings(&decode(bytes).text);
     (text.as_bytes() != bytes).then_some(text)
 }
 
-/// Empties the lines in which a profile repeats the settings of its `sso_session`. Older releases
+/// Empties the lines in which a profile repeats the settings of its `sso_session`. Old versions
 /// of Terraform needed them, and the SDK takes them for a contradiction.
 fn without_repeated_sso_settings(text: &str) -> String {
     fn name(line: &str) -> &str {
@@ -202,22 +202,6 @@ fn without_repeated_sso_settings(text: &str) -> String {
         }
     }
     lines.concat()
-}
-
-/// Decodes a file that the SDK can't: one with a byte order mark, as programs on Windows write it,
-/// or one that is not UTF-8. Returns `None` for any other.
-fn decoded(bytes: &[u8]) -> Option<String> {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units = rest.as_chunks().0.iter().copied().map(unit);
-        String::from_utf16_lossy(&units.collect::<Vec<_>>())
-    };
-    match bytes {
-        [0xef, 0xbb, 0xbf, rest @ ..] => Some(String::from_utf8_lossy(rest).into_owned()),
-        [0xff, 0xfe, rest @ ..] => Some(utf16(rest, u16::from_le_bytes)),
-        [0xfe, 0xff, rest @ ..] => Some(utf16(rest, u16::from_be_bytes)),
-        _ if str::from_utf8(bytes).is_ok() => None,
-        _ => Some(String::from_utf8_lossy(bytes).into_owned()),
-    }
 }
 
 #[cfg(test)]

@@ -7,11 +7,6 @@ fn integer(seed: &str, low: i64, high: i64) -> i64 {
 }
 
 #[test]
-fn checksum() {
-    assert_eq!(crc64(b"123456789"), 0xb909_56c7_75a4_1001);
-}
-
-#[test]
 fn first_numbers_of_seed_1() {
     let mut source = Source::new(1);
     let drawn: Vec<i64> = (0..4).map(|_| source.int63()).collect();

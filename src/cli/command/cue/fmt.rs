@@ -13,6 +13,7 @@ use pravo_cue::syntax::simplify::simplify_labels;
 use pravo_cue::syntax::source::{Pos, Rel};
 use pravo_cue::syntax::tree::Tree;
 use pravo_cue_load::path::{clean, relative};
+use pravo_engine::NewFile;
 use std::io::ErrorKind::{PermissionDenied, ResourceBusy};
 use std::io::Write;
 use std::os::unix::fs::{MetadataExt, fchown};
@@ -302,18 +303,8 @@ pub(crate) fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
 }
 
 fn rename_over(path: &Path, old: &std::fs::Metadata, content: &[u8]) -> std::io::Result<()> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
-    let written = (|| {
-        let mut file = std::fs::File::create_new(&temporary)?;
-        fchown(&file, Some(old.uid()), Some(old.gid()))?;
-        file.set_permissions(old.permissions())?;
-        file.write_all(content)?;
-        file.sync_all()?;
-        std::fs::rename(&temporary, path)
-    })();
-    if written.is_err() {
-        let _ = std::fs::remove_file(&temporary);
-    }
-    written
+    let mut new = NewFile::beside(path, NewFile::PRIVATE)?;
+    fchown(new.file(), Some(old.uid()), Some(old.gid()))?;
+    new.file().set_permissions(old.permissions())?;
+    new.with(content)?.synced()?.replace()
 }

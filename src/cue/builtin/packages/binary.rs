@@ -32,7 +32,7 @@ static HEX_MEMBERS: &[Member] = &[
         Ok(hex_dump(&c.bytes(0)?).into())
     }),
     function("Encode", &[BYTES], Kind::STRING, |c| {
-        Ok(hex_text(&c.bytes(0)?).into())
+        Ok(hex::encode(c.bytes(0)?).into())
     }),
 ];
 
@@ -70,35 +70,16 @@ fn standard(c: &mut Call<'_>) -> Result<(), Failure> {
     ))
 }
 
-/// Lower-case hexadecimal digits of bytes.
-pub(super) fn hex_text(bytes: &[u8]) -> String {
-    bytes
-        .iter()
-        .fold(String::with_capacity(bytes.len() * 2), |mut out, byte| {
-            // Writing to a string cannot fail.
-            let _ = write!(out, "{byte:02x}");
-            out
-        })
-}
-
 fn hex_decode(c: &mut Call<'_>) -> Outcome {
     let text = c.string(0)?;
-    let mut out = Vec::with_capacity(text.len() / 2);
-    let mut high = None;
-    for byte in text.bytes() {
-        let Some(digit) = char::from(byte).to_digit(16) else {
-            let shown = crate::text::quote::rune_with_number(char::from(byte));
-            return Failure::fatal(format!("{shown} is no hexadecimal digit"));
-        };
-        match high.take() {
-            None => high = Some(digit),
-            Some(high) => out.push((high << 4 | digit) as u8),
-        }
+    if let Some(byte) = text.bytes().find(|it| !it.is_ascii_hexdigit()) {
+        let shown = crate::text::quote::rune_with_number(char::from(byte));
+        return Failure::fatal(format!("{shown} is no hexadecimal digit"));
     }
-    if high.is_some() {
-        return Failure::fatal("want an even number of hexadecimal digits");
+    match hex::decode(text.as_bytes()) {
+        Ok(bytes) => Ok(bytes.into()),
+        Err(_) => Failure::fatal("want an even number of hexadecimal digits"),
     }
-    Ok(out.into())
 }
 
 fn hex_dump(bytes: &[u8]) -> String {

@@ -3,12 +3,13 @@
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};
 use crate::builtin::kind::Kind;
-use crate::builtin::registry::{INT, Member, Package, Parameter, function};
+use crate::builtin::registry::{INT, Member, Package, function};
+use crate::eval::library::Param;
 use num_bigint::BigInt;
 
 const fn def(
     name: &'static str,
-    parameters: &'static [Parameter],
+    parameters: &'static [Param],
     run: fn(&mut Call<'_>) -> Outcome,
 ) -> Member {
     function(name, parameters, Kind::INT, run)

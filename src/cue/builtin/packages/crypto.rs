@@ -3,9 +3,8 @@
 use crate::builtin::call::Call;
 use crate::builtin::host::{Failure, Outcome};
 use crate::builtin::kind::Kind;
-use crate::builtin::registry::{
-    BYTES, Member, Package, Parameter, STRING, TO_BYTES, constant, function,
-};
+use crate::builtin::registry::{BYTES, Member, Package, STRING, TO_BYTES, constant, function};
+use crate::eval::library::Param;
 use ed25519_dalek::{Signature, Verifier, VerifyingKey};
 use hmac::digest::KeyInit;
 use hmac::{Hmac, Mac};
@@ -14,7 +13,7 @@ use sha1::Sha1;
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 
 const fn sum(name: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Member {
-    const ONE: &[Parameter] = &[BYTES];
+    const ONE: &[Param] = &[BYTES];
     function(name, ONE, TO_BYTES, run)
 }
 

@@ -9,13 +9,14 @@ use num_bigint::BigInt;
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Handle, Outcome, Scalar};
 use crate::builtin::kind::Kind;
-use crate::builtin::registry::{ANY, INT, Member, Package, Parameter, STRING, constant, function};
+use crate::builtin::registry::{ANY, INT, Member, Package, STRING, constant, function};
+use crate::eval::library::Param;
 use crate::text::percent;
 use crate::text::quote::quote_go;
 use address::{Address, Prefix};
 
 const fn check(name: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Member {
-    const ONE: &[Parameter] = &[ANY];
+    const ONE: &[Param] = &[ANY];
     function(name, ONE, Kind::BOOL, run)
 }
 
@@ -113,13 +114,13 @@ static MEMBERS: &[Member] = &[
         Ok((a.cmp(&b) as i64).into())
     }),
     function("PathEscape", &[STRING], Kind::STRING, |c| {
-        Ok(percent::encode(&c.string(0)?, b"$&+:=@").into())
+        Ok(percent::path_escape(&c.string(0)?).into())
     }),
     function("PathUnescape", &[STRING], Kind::STRING, |c| {
         unescape(&c.string(0)?)
     }),
     function("QueryEscape", &[STRING], Kind::STRING, |c| {
-        Ok(query_escape(&c.string(0)?).into())
+        Ok(percent::query_escape(&c.string(0)?).into())
     }),
     function("QueryUnescape", &[STRING], Kind::STRING, |c| {
         unescape(&c.string(0)?.replace('+', " "))
@@ -260,9 +261,4 @@ fn join_host_port(c: &mut Call<'_>) -> Outcome {
         host
     };
     Ok(format!("{host}:{port}").into())
-}
-
-/// Returns a string as part of the query of a URL.
-pub(super) fn query_escape(text: &str) -> String {
-    percent::encode(text, b" ").replace(' ', "+")
 }

@@ -3,9 +3,8 @@
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure};
 use crate::builtin::kind::Kind;
-use crate::builtin::registry::{
-    Constraint, LIST, Member, Package, Parameter, STRING, constant, function,
-};
+use crate::builtin::registry::{LIST, Member, Package, STRING, constant, function};
+use crate::eval::library::Param;
 
 mod pattern;
 mod system;
@@ -21,30 +20,20 @@ const UNIX_TEXT: &str = "*\"unix\" | \"windows\" | \"plan9\" | \"aix\" | \"andro
 const REQUIRED_TEXT: &str = "\"unix\" | \"windows\" | \"plan9\" | \"aix\" | \"android\" | \"darwin\" | \"dragonfly\" | \"freebsd\" | \"hurd\" | \"illumos\" | \"ios\" | \"js\" | \"linux\" | \"nacl\" | \"netbsd\" | \"openbsd\" | \"solaris\" | \"zos\"";
 const WINDOWS_TEXT: &str = "*\"windows\" | \"unix\" | \"plan9\" | \"aix\" | \"android\" | \"darwin\" | \"dragonfly\" | \"freebsd\" | \"hurd\" | \"illumos\" | \"ios\" | \"js\" | \"linux\" | \"nacl\" | \"netbsd\" | \"openbsd\" | \"solaris\" | \"zos\"";
 
-static UNIX: Constraint = Constraint {
-    text: UNIX_TEXT,
-    default_text: "\"unix\"",
-};
-static REQUIRED: Constraint = Constraint {
-    text: REQUIRED_TEXT,
-    default_text: "",
-};
-static WINDOWS: Constraint = Constraint {
-    text: WINDOWS_TEXT,
-    default_text: "\"windows\"",
-};
-
-const OS_VALUE: Parameter = Parameter {
+const OS_VALUE: Param = Param {
     kind: Kind::STRING,
-    constraint: Some(&UNIX),
+    constraint: UNIX_TEXT,
+    default: "\"unix\"",
 };
-const REQUIRED_VALUE: Parameter = Parameter {
+const REQUIRED_VALUE: Param = Param {
     kind: Kind::STRING,
-    constraint: Some(&REQUIRED),
+    constraint: REQUIRED_TEXT,
+    default: "",
 };
-const WINDOWS_VALUE: Parameter = Parameter {
+const WINDOWS_VALUE: Param = Param {
     kind: Kind::STRING,
-    constraint: Some(&WINDOWS),
+    constraint: WINDOWS_TEXT,
+    default: "\"windows\"",
 };
 
 pub(super) static PACKAGE: Package = Package {

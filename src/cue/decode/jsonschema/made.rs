@@ -7,7 +7,7 @@ use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{
     Alias, Attribute, Attrs, Clause, ClauseId, Comment, CommentGroup, Constraint, Decl, DeclId,
     Decls, Expr, ExprId, Exprs, Field, FieldExtra, Import, ImportSpec, ListCommas, LitKind, NodeId,
-    Op, Run, Specs, Text, Tree,
+    Op, Run, Side, Specs, Text, Touches, Tree,
 };
 
 /// An expression, at the place of the data it was made from.
@@ -259,7 +259,7 @@ impl Writer<'_> {
         }
         self.tree.decls = self.decls(&decls);
         if !doc.is_empty() {
-            let group = self.comment(doc, false, false);
+            let group = self.comment(doc, Touches::Nothing, false);
             self.tree.comments.insert(NodeId::File, vec![group]);
         }
         self.tree
@@ -495,14 +495,14 @@ impl Writer<'_> {
             extra,
         }));
         if !field.doc.is_empty() {
-            let group = self.comment(&field.doc, true, field.apart);
+            let group = self.comment(&field.doc, Touches::Next, field.apart);
             self.tree.comments.insert(NodeId::Decl(id), vec![group]);
         }
         id
     }
 
     /// Text as comments.
-    fn comment(&mut self, text: &str, doc: bool, apart: bool) -> CommentGroup {
+    fn comment(&mut self, text: &str, touches: Touches, apart: bool) -> CommentGroup {
         let lines = Vec::from_iter(text.lines().flat_map(comment_lines));
         let list = lines.iter().enumerate().map(|(i, line)| Comment {
             // An empty line parts it from the members above.
@@ -514,9 +514,8 @@ impl Writer<'_> {
             text: self.text(line),
         });
         CommentGroup {
-            doc,
-            line: false,
-            position: 0,
+            side: Side::Before,
+            touches,
             list: list.collect(),
         }
     }

@@ -32,18 +32,6 @@ impl Evaluator {
         self.editor().evaluate_again(package);
     }
 
-    /// Removes the value that was filled in at a path. Returns false if there was none.
-    pub fn clear_fill(&mut self, package: PackageId, path: &[Label]) -> bool {
-        let before = self.fills.len();
-        self.fills
-            .retain(|f| f.package != package || f.path != path);
-        let found = self.fills.len() != before;
-        if found {
-            self.editor().evaluate_again(package);
-        }
-        found
-    }
-
     /// Returns an expression for a scalar.
     pub fn data_scalar(&mut self, v: Val) -> XId {
         self.program.add_made(Expr::Val(v), Pos::NONE)

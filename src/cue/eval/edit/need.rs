@@ -36,7 +36,7 @@ impl Evaluator {
             return root;
         };
         self.needed = Some(Needed { root, fields });
-        self.reads.order_matters = false;
+        self.order_matters = false;
         self.finalize(root);
         let needed = self.needed.take();
         if needed.is_none_or(|n| self.is_over() || self.editor().is_enough(&n)) {
@@ -64,7 +64,7 @@ impl Editor<'_> {
         let is_needed = |e: &Evaluator, a: VId| needed.fields.contains(&e.vertices[a].label);
         let sound = |e: &mut Evaluator, a| !is_needed(e, a) || !e.validate(a, config).is_some();
         arcs.iter().all(|a| is_needed(self.ev, *a))
-            || !self.ev.reads.order_matters && arcs.iter().all(|a| sound(self.ev, *a))
+            || !self.ev.order_matters && arcs.iter().all(|a| sound(self.ev, *a))
     }
 
     fn needed_fields(&mut self, p: PackageId, trees: &[Arc<Tree>]) -> Option<FxHashSet<Label>> {

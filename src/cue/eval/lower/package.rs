@@ -137,7 +137,7 @@ impl Loader<'_> {
             return VId::NONE;
         };
 
-        let mut files = vec![self.file_of_items(package.items)];
+        let mut files = vec![self.file_of_items(&package.items)];
         if !package.source.is_empty() {
             files.push(self.snippet(path, package.source));
         }
@@ -145,7 +145,7 @@ impl Loader<'_> {
         self.ev.new_root(conjuncts)
     }
 
-    fn file_of_items(&mut self, items: &'static [(&str, LibItem)]) -> XId {
+    fn file_of_items(&mut self, items: &[(&str, LibItem)]) -> XId {
         let fields = Vec::from_iter(
             items
                 .iter()
@@ -155,11 +155,11 @@ impl Loader<'_> {
         self.ev.program.add_made(Expr::Struct(file), Pos::NONE)
     }
 
-    fn item(&mut self, name: &str, item: &'static LibItem) -> XId {
+    fn item(&mut self, name: &str, item: &LibItem) -> XId {
         match item {
             LibItem::Const(source) => self.snippet(&format!("<builtin:{name}>"), source),
             LibItem::Func(function) => {
-                let value = Val::bare(Data::Func(self.ev.functions.id(function)));
+                let value = Val::bare(Data::Func(self.ev.functions.id(*function)));
                 self.ev.program.add_made(Expr::Val(value), Pos::NONE)
             }
         }

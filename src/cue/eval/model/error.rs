@@ -19,11 +19,6 @@ impl ErrId {
     /// The error of a value that is asked for while it is being worked out.
     pub(crate) const CYCLE: ErrId = ErrId(1);
 
-    /// Returns true if there is an error.
-    pub fn is_some_pub(self) -> bool {
-        self.is_some()
-    }
-
     /// Returns `Ok` if there is no error.
     pub(crate) fn into_result(self) -> Result<(), ErrId> {
         if self.is_some() { Err(self) } else { Ok(()) }

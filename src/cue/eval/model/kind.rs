@@ -124,24 +124,15 @@ pub enum ArcType {
     Required,
     /// A field that is only declared as `a?: x`.
     Optional,
-    /// No field has this type. The variant stays for programs that name it.
-    #[deprecated = "no field has this type"]
-    Pending,
-    /// No field has this type either.
-    #[deprecated = "no field has this type"]
-    NotPresent,
 }
 
 impl ArcType {
     /// Returns the mark printed after the label.
-    #[expect(deprecated, reason = "programs may still name those variants")]
     pub fn suffix(self) -> &'static str {
         match self {
             ArcType::Member => "",
             ArcType::Required => "!",
             ArcType::Optional => "?",
-            ArcType::Pending => "*",
-            ArcType::NotPresent => "-",
         }
     }
 }

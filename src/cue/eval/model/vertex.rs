@@ -26,20 +26,6 @@ ids! {
     TId,
 }
 
-/// A frame of an environment.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[deprecated = "no function takes or returns it"]
-pub struct Env {
-    /// The next outer frame.
-    pub up: EnvId,
-    /// The vertex whose fields the frame declares.
-    pub vertex: VId,
-    /// The label a pattern matched.
-    pub label: Label,
-    /// The comprehension run that made it, or 0.
-    pub run: u32,
-}
-
 /// The history of a conjunct, which decides closedness, cycles and the order of fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct CloseInfo {
@@ -117,17 +103,6 @@ pub struct RefNode {
     pub(crate) repeats: bool,
 }
 
-/// A struct literal that contributed to a vertex.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub struct StructInfo {
-    /// The literal.
-    pub lit: SId,
-    /// The number of times that it contributed again.
-    pub repeats: u32,
-    /// The comprehension run it came from, or 0.
-    pub run: u32,
-}
-
 /// A pattern constraint of a vertex.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Pattern {
@@ -184,7 +159,6 @@ pub struct Vertex {
     pub(crate) owner: VId,
     pub(crate) has_choices: bool,
     pub(crate) is_closed: bool,
-    pub(crate) is_watched: bool,
     pub(crate) is_let: bool,
     /// True if the vertex shares a target that `cue` copies. A copy prints its fields in another
     /// order.
@@ -206,7 +180,10 @@ pub struct Vertex {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Body {
     pub(crate) literals: ThinVec<Literal>,
-    pub(crate) structs: ThinVec<StructInfo>,
+    /// The struct literals that were taken, each once, in the order of their first arrival.
+    pub(crate) structs: ThinVec<SId>,
+    /// True if one of them has arrived more than once.
+    pub(crate) has_repeated_struct: bool,
     pub(crate) patterns: ThinVec<Pattern>,
     /// The fields by label, if there are many.
     pub(crate) index: Option<Box<FxHashMap<Label, VId>>>,
@@ -237,7 +214,6 @@ impl Vertex {
             owner: VId::NONE,
             has_choices: false,
             is_closed: false,
-            is_watched: false,
             is_let: false,
             prints_as_copy: false,
             kind: Kind::TOP,
@@ -306,8 +282,12 @@ impl Vertex {
     }
 
     #[inline]
-    pub(crate) fn structs(&self) -> &[StructInfo] {
+    pub(crate) fn structs(&self) -> &[SId] {
         self.body().map_or(&[], |body| &body.structs)
+    }
+
+    pub(crate) fn has_repeated_struct(&self) -> bool {
+        self.body().is_some_and(|body| body.has_repeated_struct)
     }
 
     #[inline]

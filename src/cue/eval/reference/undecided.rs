@@ -1,14 +1,13 @@
 //! Records the parts of a value that could not be evaluated yet, and finds what they may add.
 
 use super::Tracer;
-use super::guard::{Guard, Guards};
+use super::guard::Guards;
 use crate::eval::Evaluator;
 use crate::eval::model::error::{Arg, ErrId};
-use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Clause, Decl, Expr, Op, XId};
 use crate::eval::model::value::Data;
-use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
 use crate::syntax::source::Pos;
 
 pub use crate::eval::model::notes::{Part, Undecided};
@@ -137,35 +136,6 @@ impl Evaluator {
         guards
             .of_comprehension(inner)
             .is_some_and(|guard| guard.comprehension == outer)
-    }
-
-    /// Returns true if a field exists only because this comprehension adds it.
-    pub fn comes_with(&self, guards: &Guards, v: VId, undecided: &Undecided) -> bool {
-        let Part::Comprehension(c) = undecided.part else {
-            return false;
-        };
-        // An optional or required declaration only constrains a field, and does not add it.
-        let brings = |conjunct: &&Conjunct| match conjunct.item {
-            Item::Decl(d) => !matches!(
-                self.program.decl(d),
-                Decl::Pattern { .. }
-                    | Decl::Field {
-                        arc: ArcType::Optional | ArcType::Required,
-                        ..
-                    }
-            ),
-            _ => true,
-        };
-        let within = |conjunct: &Conjunct| {
-            let Item::Decl(d) = conjunct.item else {
-                return false;
-            };
-            let outer = |guard: &Guard| guards.of_comprehension(guard.comprehension);
-            let mut around = std::iter::successors(guards.of_decl(d), outer);
-            around.any(|guard| guard.comprehension == c)
-        };
-        let mut conjuncts = self.node(v).conjuncts().iter().filter(brings).peekable();
-        conjuncts.peek().is_some() && conjuncts.all(within)
     }
 
     /// Returns the label of the missing field, if that is what the error is about.

@@ -137,7 +137,7 @@ impl<'a> Walk<'a> {
             let arcs = ev.node(holder).arcs().iter().rev().copied();
             let below = arcs.filter(|a| {
                 let arc = ev.node(*a);
-                (extent == Extent::All || arc.label().is_regular()) && arc.arc() <= last_kind
+                arc.label().is_regular() && arc.arc() <= last_kind
             });
             stack.extend(below);
         }

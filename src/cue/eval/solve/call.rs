@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
-use crate::eval::library::{Call, Func, R};
+use crate::eval::library::{Body, Call, Func, R};
 use crate::eval::model::error::{Arg, ErrId, args};
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
@@ -16,7 +16,7 @@ use crate::eval::solve::unknown::Reads;
 use crate::syntax::source::Pos;
 
 /// Returns the name of a function with the import path of its package.
-pub fn qualified(f: &Func) -> String {
+pub fn qualified(f: Func) -> String {
     match f.package {
         "" => f.name.to_owned(),
         package => format!("{package}.{}", f.name),
@@ -24,7 +24,7 @@ pub fn qualified(f: &Func) -> String {
 }
 
 /// Returns true if a function with this many arguments is a validator.
-pub(super) fn is_validator(f: &Func, given: usize) -> bool {
+pub(super) fn is_validator(f: Func, given: usize) -> bool {
     // The value to check is the argument that is left out, unless a default fills that gap.
     let left_out = f.params.get(given..).unwrap_or_default();
     let is_test = f.result.within(Kind::BOOL) && (f.package, f.name) != ("", "error");
@@ -67,7 +67,7 @@ impl Call<'_> {
 
 impl Evaluator {
     /// Returns a function by its ID.
-    pub fn func(&self, f: FuncId) -> &'static Func {
+    pub fn func(&self, f: FuncId) -> Func {
         self.functions.get(f)
     }
 
@@ -252,7 +252,7 @@ impl Evaluator {
         Ok(values)
     }
 
-    fn argument(&mut self, func: &Func, index: usize, x: XId, env: EnvId) -> Result<Val, ErrId> {
+    fn argument(&mut self, func: Func, index: usize, x: XId, env: EnvId) -> Result<Val, ErrId> {
         if func.non_concrete && index > 0 {
             let schema = self.resolve(x, env)?;
             let wait = self.head(schema);
@@ -287,7 +287,7 @@ impl Evaluator {
 
     fn data_argument(
         &mut self,
-        func: &Func,
+        func: Func,
         index: usize,
         x: XId,
         env: EnvId,
@@ -415,15 +415,17 @@ impl Evaluator {
         self.count_looks(self.reg.vertex, size);
         self.meter().step(VId::NONE);
 
-        let outer = std::mem::take(&mut self.reg.errs);
-        let result = (func.call)(&mut Call {
+        let mut running = Call {
             ctx: self,
             args,
             call,
             is_validator,
             func,
-        });
-        std::mem::replace(&mut self.reg.errs, outer).into_result()?;
+        };
+        let result = match func.body {
+            Body::Direct(run) => run(&mut running),
+            Body::Adapted(entry) => entry.run(&mut running),
+        };
         self.over_limit().into_result()?;
         match result.unwrap_or(Val::CYCLE) {
             Val {

@@ -54,7 +54,7 @@ impl Evaluator {
         }
         if repeats && !self.may_repeat(v, conjunct, key) && !self.is_smaller_call(v, conjunct, key)
         {
-            self.reads.order_matters = true;
+            self.order_matters = true;
             self.note_repeat(v, conjunct, key);
             return Ok(());
         }
@@ -413,7 +413,7 @@ impl Evaluator {
 
     /// Handles a lone reference that is met while its own target is being finished.
     fn meet_again(&mut self, depth: u32) -> Wait {
-        self.reads.order_matters = true;
+        self.order_matters = true;
         let between = &self.stack.running[depth as usize - 1..];
         let Some(other) = between
             .iter()

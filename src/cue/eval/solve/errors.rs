@@ -122,19 +122,6 @@ impl Evaluator {
         Val::error(self.errf_at(code, self.reg.src, template, args))
     }
 
-    /// Records a new error of the running expression.
-    #[deprecated = "return the error with `Call::fail`"]
-    pub fn add_errf(&mut self, code: Code, pos: Pos, template: &'static str, args: Vec<Arg>) {
-        let error = self.errf_at(code, pos, template, args);
-        self.reg.errs = self.combine(self.reg.errs, error);
-    }
-
-    /// Returns true if the running expression has an error.
-    #[deprecated = "only `add_errf` makes this true"]
-    pub fn has_err(&self) -> bool {
-        self.reg.errs.is_some()
-    }
-
     /// Gives the messages of an error the current path.
     pub(crate) fn set_error_path(&mut self, error: ErrId) {
         for message in self.errors[error].messages.clone() {

@@ -24,10 +24,6 @@ impl Evaluator {
             Read::Test(x, env)
         };
         self.promise(wait, read, |_| Key::NONE.with(answer))?;
-
-        if answer {
-            self.note_unsettled(self.reg.vertex);
-        }
         Ok(answer)
     }
 

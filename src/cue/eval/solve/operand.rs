@@ -10,7 +10,6 @@ use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, EnvId, Role, VId};
 use crate::eval::model::work::{State, Step, Wait};
 use crate::eval::solve::steps::Question;
-use crate::eval::store::reads::Unsettled;
 use crate::eval::store::stack::Read;
 use crate::syntax::source::Pos;
 
@@ -219,20 +218,5 @@ impl Evaluator {
         }
 
         self.promise(wait, Read::Labels(v), |ev| ev.digest(Read::Labels(v)))
-    }
-
-    /// Records that the running step has used a value that more conjuncts could change.
-    pub(super) fn note_unsettled(&mut self, source: VId) {
-        if self.reads.list().is_some() {
-            let read = Unsettled {
-                reader: self.path(self.reg.vertex),
-                source: self.path(source),
-                pos: self.reg.src,
-            };
-            self.reads
-                .list()
-                .into_iter()
-                .for_each(|list| list.push(read.clone()));
-        }
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use crate::eval::Evaluator;
-use crate::eval::library::{Call, Func, Param, R};
+use crate::eval::library::{Body, Call, Func, Param, R};
 use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::{Mark, PlaceId, Turn};
 use crate::eval::model::kind::{Code, Kind};
@@ -84,7 +84,6 @@ static FUNCTIONS: [Func; 14] = [
     form("__reclose", &[ANY]),
     Func {
         raw: true,
-        added: 14,
         ..function("error", &[STRING], Kind::BOTTOM, user_error)
     },
     Func {
@@ -110,8 +109,7 @@ const fn function(
         result,
         non_concrete: false,
         raw: false,
-        added: 0,
-        call,
+        body: Body::Direct(call),
     }
 }
 
@@ -138,7 +136,7 @@ pub(super) enum Form {
 }
 
 impl Form {
-    pub(super) fn of(func: &Func) -> Option<Form> {
+    pub(super) fn of(func: Func) -> Option<Form> {
         match (func.package, func.name) {
             ("", "close") => Some(Form::Close),
             ("", "and") => Some(Form::And),
@@ -186,7 +184,7 @@ impl Evaluator {
             .iter()
             .find(|func| func.name == name || func.name == written)
         {
-            return Some(Val::new(Data::Func(self.functions.id(func)), pos));
+            return Some(Val::new(Data::Func(self.functions.id(*func)), pos));
         }
         if written == "__no_sharing" {
             return Some(
@@ -392,12 +390,7 @@ fn length(call: &mut Call<'_>) -> R<Val> {
     let ev = &mut *call.ctx;
     let length = match (value.vertex(), ev.text_of(value)) {
         (_, Some(text)) => text.len(),
-        (Some(v), _) => {
-            if ev.is_open_list(v) {
-                ev.note_unsettled(v);
-            }
-            ev.data_count(v)
-        }
+        (Some(v), _) => ev.data_count(v),
         _ => {
             return call.not_yet(
                 "incomplete argument {} (type {})",

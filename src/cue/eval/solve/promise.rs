@@ -72,7 +72,7 @@ impl Evaluator {
     }
 
     fn keep_promise(&mut self, wait: Wait, promise: Promise) {
-        self.reads.order_matters = true;
+        self.order_matters = true;
         self.stack.promised.insert((promise.read, wait.run));
         self.stack.running[wait.inner as usize - 1]
             .promises

@@ -354,12 +354,12 @@ impl Evaluator {
         if self.is_unknown(error) && wait.inner > 0 && !wait.is_undecided {
             let step = self.step_key(v, &conjunct);
             if self.stack.unknown_steps.contains(&step) {
-                self.reads.order_matters = true;
+                self.order_matters = true;
                 wait = Wait::NONE;
             }
         }
         if wait.is_some() && !self.is_over() && (error.is_some() || job == Job::Reference) {
-            self.reads.order_matters = true;
+            self.order_matters = true;
             self.vertices.work_mut(v).steps[index].was_unknown |= self.is_unknown(error);
             self.meter().count_retry(v, index);
             if !error.is_some() && self.open_steps(v).len() > FEW_STEPS / 2 {

@@ -12,7 +12,7 @@ use crate::eval::model::label::Label;
 use crate::eval::model::program::{Decl, Elem, Expr, Op, Run, SId, XId};
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{
-    CloseInfo, Conjunct, EnvId, Item, Literal, Role, Stage, StructInfo, VId, Vertex,
+    CloseInfo, Conjunct, EnvId, Item, Literal, Role, Stage, VId, Vertex,
 };
 use crate::eval::model::work::{Alternatives, Job, Progress, Wait};
 
@@ -40,9 +40,6 @@ impl Evaluator {
         }
         vertex.stage = Stage::Begun;
         let depth = vertex.depth;
-        if vertex.is_watched {
-            self.vertices.touched.push(v);
-        }
         self.budget.begun += 1;
         self.meter().check_depth(v, depth);
     }
@@ -167,7 +164,7 @@ impl Evaluator {
                 has_ellipsis,
             },
         );
-        self.count_struct(v, id);
+        self.note_struct(v, id);
 
         let mut is_struct = !literal.embeds;
         let mut embeds_value = false;
@@ -216,21 +213,15 @@ impl Evaluator {
         literals.push(literal);
     }
 
-    fn count_struct(&mut self, v: VId, lit: SId) {
-        let is_new = self
-            .vertices
-            .work_mut(v)
-            .seen
-            .insert(Key::NONE.with(lit.0).with(u32::MAX));
-        let structs = &mut self.vertices[v].body_mut().structs;
+    fn note_struct(&mut self, v: VId, literal: SId) {
+        let key = Key::NONE.with(literal.0).with(u32::MAX);
+        let is_new = self.vertices.work_mut(v).seen.insert(key);
+
+        let body = self.vertices[v].body_mut();
         if is_new {
-            structs.push(StructInfo {
-                lit,
-                repeats: 0,
-                run: 0,
-            });
-        } else if let Some(known) = structs.iter_mut().rfind(|known| known.lit == lit) {
-            known.repeats += 1;
+            body.structs.push(literal);
+        } else {
+            body.has_repeated_struct = true;
         }
     }
 

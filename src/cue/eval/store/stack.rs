@@ -2,7 +2,6 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::eval::model::error::ErrId;
 use crate::eval::model::key::Key;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::XId;
@@ -21,8 +20,6 @@ pub(crate) struct Registers {
     pub(crate) env: EnvId,
     /// The references that brought the step.
     pub(crate) trail: RefId,
-    /// The errors that a function of a library has recorded.
-    pub(crate) errs: ErrId,
     /// The steps that are to blame if this step fails.
     pub(crate) wait: Wait,
     /// True once the step has read a field or a `let` of its own vertex.
@@ -38,7 +35,6 @@ impl Registers {
             src: Pos::NONE,
             env: EnvId::NONE,
             trail: RefId::NONE,
-            errs: ErrId::NONE,
             wait: Wait::NONE,
             reads_own: false,
             own_label: None,

@@ -18,8 +18,6 @@ pub(crate) struct Vertices {
     /// Entry 0 stays empty, and stands for the state of a vertex that has none.
     works: Vec<Work>,
     free_works: Vec<NId>,
-    /// The watched vertices whose evaluation has begun.
-    pub(crate) touched: Vec<VId>,
 }
 
 index_by!(mut Vertices, list, VId, Vertex);
@@ -39,7 +37,6 @@ impl Vertices {
             free: Vec::new(),
             works: vec![Work::default()],
             free_works: Vec::new(),
-            touched: Vec::new(),
         }
     }
 
@@ -65,7 +62,7 @@ impl Vertices {
     }
 
     /// Adds the fields, patterns, operands and trials of a vertex to `out`.
-    pub(crate) fn push_owned(&self, v: VId, out: &mut Vec<VId>) {
+    fn push_owned(&self, v: VId, out: &mut Vec<VId>) {
         let vertex = &self[v];
         let patterns = vertex.patterns().iter().map(|pattern| &pattern.constraint);
         out.extend(vertex.arcs.iter().chain(patterns));

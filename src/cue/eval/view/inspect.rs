@@ -4,9 +4,9 @@ use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
 use crate::eval::model::kind::{ArcType, Code};
 use crate::eval::model::label::Label;
-use crate::eval::model::program::DId;
+use crate::eval::model::program::{DId, SId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Conjunct, Item, Pattern, StructInfo, VId};
+use crate::eval::model::vertex::{Conjunct, Item, Pattern, VId};
 use crate::syntax::source::Pos;
 use crate::syntax::tree;
 
@@ -68,7 +68,7 @@ impl Evaluator {
     }
 
     /// Returns the struct literals that contributed to a vertex.
-    pub fn structs(&self, v: VId) -> &[StructInfo] {
+    pub fn structs(&self, v: VId) -> &[SId] {
         self.vertices[v].structs()
     }
 
@@ -191,11 +191,5 @@ impl Evaluator {
     /// Returns the references through which a conjunct arrived, innermost first.
     pub fn history(&self, c: &Conjunct) -> Vec<crate::eval::model::vertex::RefNode> {
         self.frames.trail(c.info.trail).copied().collect()
-    }
-
-    /// Turns on or off the recording of results that depend on a value that is not final, such as a
-    /// comparison with `_|_` or a dropped disjunct. Returns those that were recorded so far.
-    pub fn record_unsettled(&mut self, on: bool) -> Vec<crate::eval::context::Unsettled> {
-        self.reads.restart(on)
     }
 }

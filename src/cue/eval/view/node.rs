@@ -12,7 +12,7 @@ use crate::eval::model::label::Label;
 use crate::eval::model::notes::Undecided;
 use crate::eval::model::program::{Expr, SId, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Conjunct, EnvId, Item, Pattern, Role, StructInfo, VId};
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, Pattern, Role, VId};
 use crate::eval::store::vertices::Vertices;
 
 /// A vertex, as far as it is evaluated.
@@ -80,7 +80,7 @@ impl<'e> Node<'e> {
     }
 
     #[inline]
-    pub(crate) fn structs(self) -> &'e [StructInfo] {
+    pub(crate) fn structs(self) -> &'e [SId] {
         self.all[self.id].structs()
     }
 

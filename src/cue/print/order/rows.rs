@@ -7,7 +7,7 @@ use super::Around;
 use super::mentions::Mention;
 use crate::eval::Evaluator;
 use crate::eval::model::program::{DId, Decl, Expr, Op, SId, XId};
-use crate::eval::model::vertex::{Item, StructInfo, VId};
+use crate::eval::model::vertex::{Item, VId};
 use crate::syntax::source::Pos;
 
 /// The declarations of one literal. A row without any still separates its neighbours.
@@ -26,7 +26,7 @@ pub(super) struct Row<'a> {
 /// What is known about the literals of one struct.
 pub(super) struct Literals<'e> {
     ev: &'e Evaluator,
-    all: &'e [StructInfo],
+    all: &'e [SId],
     places: Places,
     repeated: Vec<SId>,
     operands: SmallVec<Operand, 4>,
@@ -66,12 +66,12 @@ impl<'e> Literals<'e> {
         let literal_of = |row: &Row<'_>| self.ev.program.decl_struct(row.mentions[0].decl);
         let mut with_fields: SmallVec<SId, 8> = rows.iter().map(literal_of).collect();
         with_fields.sort_unstable();
-        let is_empty = |it: &&StructInfo| with_fields.binary_search(&it.lit).is_err();
+        let is_empty = |it: &&SId| with_fields.binary_search(it).is_err();
         rows.extend(
             self.all
                 .iter()
                 .filter(is_empty)
-                .map(|it| self.empty_row(it)),
+                .map(|it| self.empty_row(*it)),
         );
 
         let rank = |row: &Row<'_>| {
@@ -121,14 +121,14 @@ impl<'e> Literals<'e> {
         }
     }
 
-    fn empty_row(&self, literal: &StructInfo) -> Row<'static> {
-        let own = self.ev.program.struct_lit(literal.lit).pos;
-        let pos = self.places.get(&literal.lit).copied().unwrap_or(own);
+    fn empty_row(&self, literal: SId) -> Row<'static> {
+        let own = self.ev.program.struct_lit(literal).pos;
+        let pos = self.places.get(&literal).copied().unwrap_or(own);
         Row {
             mentions: &[],
             pos,
-            is_joined: self.is_repeated(literal.lit)
-                || self.has_operand(Operand::Literal(literal.lit))
+            is_joined: self.is_repeated(literal)
+                || self.has_operand(Operand::Literal(literal))
                 || self.has_operand(Operand::Reference(pos)),
             is_computed: false,
         }
@@ -153,12 +153,12 @@ fn indirect_places(ev: &Evaluator, v: VId, fields: &[VId]) -> Places {
     let has_embedding = ev
         .structs(v)
         .iter()
-        .any(|info| ev.program.struct_lit(info.lit).embeds);
+        .any(|literal| ev.program.struct_lit(*literal).embeds);
     if ev.structs(v).len() < 2 || !has_embedding && ev.node(v).patterns().is_empty() {
         return places;
     }
 
-    let literals = ev.structs(v).iter().map(|info| info.lit);
+    let literals = ev.structs(v).iter().copied();
     let hosts =
         FxHashMap::from_iter(literals.flat_map(|it| embedded(ev, it).map(move |x| (x, it))));
 

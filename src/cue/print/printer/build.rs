@@ -8,7 +8,7 @@ use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{
     Alias, AttrId, Attribute, Attrs, Clause, ClauseId, Clauses, Comment, CommentGroup, Constraint,
     Decl, DeclId, Decls, Else, ElseKind, Expr, ExprId, Exprs, Field, FieldExtra, Ident, Import,
-    ImportSpec, ListCommas, LitKind, NodeId, Op, Run, Specs, Text, Tree,
+    ImportSpec, ListCommas, LitKind, NodeId, Op, Run, Side, Specs, Text, Touches, Tree,
 };
 
 /// A tree under construction.
@@ -325,9 +325,8 @@ impl Build {
 /// Returns a group of comments that stands above its node.
 pub(super) fn doc_group() -> CommentGroup {
     CommentGroup {
-        doc: true,
-        line: false,
-        position: 0,
+        side: Side::Before,
+        touches: Touches::Next,
         list: Vec::new(),
     }
 }
@@ -335,9 +334,8 @@ pub(super) fn doc_group() -> CommentGroup {
 /// Returns a group of comments on the line of its node.
 pub(super) fn line_group() -> CommentGroup {
     CommentGroup {
-        doc: false,
-        line: true,
-        position: CommentGroup::AFTER,
+        side: Side::After,
+        touches: Touches::Previous,
         list: Vec::new(),
     }
 }

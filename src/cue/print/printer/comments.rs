@@ -30,7 +30,7 @@ impl Printer<'_> {
         let constraint = match arc {
             ArcType::Optional => Constraint::Optional,
             ArcType::Required => Constraint::Required,
-            _ => Constraint::None,
+            ArcType::Member => Constraint::None,
         };
         let attrs = self.out.attrs(&texts);
         self.out.field(label, constraint, value, attrs)
@@ -93,7 +93,7 @@ impl Printer<'_> {
     pub(super) fn put_docs(&mut self, docs: Vec<Doc>, node: NodeId) {
         for doc in docs {
             let group = CommentGroup {
-                position: doc.position,
+                side: doc.side,
                 ..doc_group()
             };
             self.out.comment(node, &doc.lines, doc.rel, group);

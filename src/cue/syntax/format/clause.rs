@@ -2,9 +2,7 @@
 
 use super::Formatter;
 use super::writer::Gap;
-use crate::syntax::tree::{
-    Clause, ClauseId, Clauses, CommentGroup, Else, ElseKind, ExprId, NodeId,
-};
+use crate::syntax::tree::{Clause, ClauseId, Clauses, Else, ElseKind, ExprId, NodeId, Side};
 
 impl Formatter<'_> {
     pub(super) fn comprehension(&mut self, clauses: Clauses, body: ExprId, orelse: Option<Else>) {
@@ -55,7 +53,7 @@ impl Formatter<'_> {
                 }
                 self.keep_break(value.pos);
                 self.indented(|it| {
-                    it.comments_at(NodeId::Clause(id), CommentGroup::INSIDE);
+                    it.comments_at(NodeId::Clause(id), Side::Inside);
                     it.out.spaced(it.names.get(value.name));
                 });
                 self.out.token("in");

@@ -3,7 +3,7 @@
 use super::Formatter;
 use super::writer::Gap;
 use crate::syntax::deeper;
-use crate::syntax::tree::{CommentGroup, NodeId};
+use crate::syntax::tree::{CommentGroup, NodeId, Side, Touches};
 
 impl Formatter<'_> {
     /// Writes a node after the comments before it. The comments after it wait for `end_item`.
@@ -12,29 +12,29 @@ impl Formatter<'_> {
             return deeper(|| write(self));
         }
 
-        self.comments_at(node, CommentGroup::BEFORE);
+        self.comments_at(node, Side::Before);
         deeper(|| write(self));
         self.later.extend(
             self.tree
                 .comments(node)
                 .iter()
-                .filter(|it| it.position >= CommentGroup::AFTER),
+                .filter(|it| it.side == Side::After),
         );
     }
 
-    pub(super) fn comments_at(&mut self, node: NodeId, position: u8) {
+    pub(super) fn comments_at(&mut self, node: NodeId, side: Side) {
         let follows_opener = self.out.follows(&['{', '[']);
         let mut is_apart = false;
         for group in self.tree.comments(node) {
-            if group.position != position {
+            if group.side != side {
                 continue;
             }
 
-            if std::mem::replace(&mut is_apart, follows_opener || !group.line) {
+            if std::mem::replace(&mut is_apart, follows_opener || !group.ends_line()) {
                 self.out.need(Gap::EmptyLine);
             }
             self.group(group);
-            if position == CommentGroup::BEFORE && !group.doc && !group.line {
+            if side == Side::Before && group.touches == Touches::Nothing {
                 self.out.keep(Gap::EmptyLine);
             }
         }
@@ -60,7 +60,7 @@ impl Formatter<'_> {
     fn group(&mut self, group: &CommentGroup) {
         for comment in &group.list {
             let text = self.tree.text(comment.text);
-            if group.line && !self.out.follows_line_comment {
+            if group.ends_line() && !self.out.follows_line_comment {
                 self.out.line_comment(text);
                 continue;
             }
@@ -76,6 +76,6 @@ impl Formatter<'_> {
         self.tree
             .comments(node)
             .iter()
-            .any(|it| it.doc && it.position == CommentGroup::BEFORE)
+            .any(|it| it.is_doc() && it.side == Side::Before)
     }
 }

@@ -3,7 +3,7 @@
 use super::Formatter;
 use super::writer::{Gap, begins_line};
 use crate::syntax::source::{Pos, Rel};
-use crate::syntax::tree::{CommentGroup, Expr, ExprId, ListCommas, LitKind, NodeId, Op};
+use crate::syntax::tree::{Expr, ExprId, ListCommas, LitKind, NodeId, Op, Side};
 
 /// The precedences above those of all binary operators.
 const PREFIX: u8 = 8;
@@ -236,7 +236,7 @@ impl Formatter<'_> {
         close: Pos,
         tight: Tightness,
     ) {
-        self.comments_at(NodeId::Expr(x), CommentGroup::INSIDE);
+        self.comments_at(NodeId::Expr(x), Side::Inside);
 
         for (index, item) in items.iter().enumerate() {
             let outer = self.later.len();

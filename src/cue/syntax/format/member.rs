@@ -4,7 +4,7 @@ use super::Formatter;
 use super::writer::{Gap, begins_line};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{
-    AttrId, CommentGroup, Decl, DeclId, Decls, Expr, ExprId, Ident, Import, NodeId,
+    AttrId, CommentGroup, Decl, DeclId, Decls, Expr, ExprId, Ident, Import, NodeId, Side,
 };
 
 impl Formatter<'_> {
@@ -25,7 +25,7 @@ impl Formatter<'_> {
                 .tree
                 .comments(NodeId::File)
                 .last()
-                .is_some_and(|it| it.doc);
+                .is_some_and(CommentGroup::is_doc);
             it.members(it.tree.decls, true);
         });
     }
@@ -38,7 +38,7 @@ impl Formatter<'_> {
         }
 
         self.indented(|it| {
-            it.comments_at(NodeId::Expr(x), CommentGroup::INSIDE);
+            it.comments_at(NodeId::Expr(x), Side::Inside);
             it.members(decls, false);
         });
 
@@ -199,7 +199,7 @@ impl Formatter<'_> {
         }
 
         self.indented(|it| {
-            it.comments_at(NodeId::Decl(id), CommentGroup::INSIDE);
+            it.comments_at(NodeId::Decl(id), Side::Inside);
             for (id, spec) in it.tree.spec_list(import.specs) {
                 let start = spec.name.map_or(spec.path_pos, |name| name.pos);
                 if id.0 > import.specs.0.start || is_block && !start.is_valid() {

@@ -3,9 +3,7 @@
 use super::{Parser, Result};
 use crate::syntax::source::Pos;
 use crate::syntax::token::Tok;
-use crate::syntax::tree::{
-    Clause, ClauseId, CommentGroup, Else, ElseKind, Expr, ExprId, Ident, NodeId,
-};
+use crate::syntax::tree::{Clause, ClauseId, Else, ElseKind, Expr, ExprId, Ident, NodeId, Side};
 use std::num::NonZeroU32;
 
 impl Parser<'_> {
@@ -20,7 +18,7 @@ impl Parser<'_> {
             let id = self.with_comments(Self::clause, |_, id| NodeId::Clause(id))?;
             ids.push(id);
             self.take(Tok::Comma);
-            self.give_comments(NodeId::Clause(id), CommentGroup::AFTER);
+            self.give_comments(NodeId::Clause(id), Side::After);
         }
 
         let body = self.with_comments(|it| it.nested(Self::structure), |_, x| NodeId::Expr(x))?;
@@ -75,7 +73,7 @@ impl Parser<'_> {
 
         // The clause gets the next ID.
         let id = ClauseId(self.tree.clauses.len() as u32);
-        self.attach(NodeId::Clause(id), CommentGroup::INSIDE, between);
+        self.attach(NodeId::Clause(id), Side::Inside, between);
         Ok(Clause::For {
             pos,
             key,

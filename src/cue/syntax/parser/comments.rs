@@ -8,7 +8,7 @@
 use super::{Parser, Result};
 use crate::syntax::source::Rel;
 use crate::syntax::token::Tok;
-use crate::syntax::tree::{Comment, CommentGroup, NodeId};
+use crate::syntax::tree::{Comment, CommentGroup, NodeId, Side, Touches};
 
 impl Parser<'_> {
     /// Reads the comments up to the next token, in groups. A comment behind code is a group alone.
@@ -30,11 +30,16 @@ impl Parser<'_> {
                 self.token = self.lexer.next();
             }
 
-            let doc = !line && self.token.rel == Rel::Newline && !self.is_at(Tok::Eof);
+            let touches = if line {
+                Touches::Previous
+            } else if self.token.rel == Rel::Newline && !self.is_at(Tok::Eof) {
+                Touches::Next
+            } else {
+                Touches::Nothing
+            };
             self.comments.push(CommentGroup {
-                doc,
-                line,
-                position: CommentGroup::BEFORE,
+                side: Side::Before,
+                touches,
                 list,
             });
         }
@@ -61,22 +66,23 @@ impl Parser<'_> {
     }
 
     /// Gives a node the waiting comments, but for the doc comment of the next item.
-    pub(super) fn give_comments(&mut self, node: NodeId, position: u8) {
-        let is_next_doc = !self.is_at_closer() && self.comments.last().is_some_and(|it| it.doc);
+    pub(super) fn give_comments(&mut self, node: NodeId, side: Side) {
+        let is_next_doc =
+            !self.is_at_closer() && self.comments.last().is_some_and(CommentGroup::is_doc);
         let count = self.comments.len() - usize::from(is_next_doc);
         if count > 0 {
             let groups = Vec::from_iter(self.comments.drain(..count));
-            self.attach(node, position, groups);
+            self.attach(node, side, groups);
         }
     }
 
-    pub(super) fn attach(&mut self, node: NodeId, position: u8, groups: Vec<CommentGroup>) {
+    pub(super) fn attach(&mut self, node: NodeId, side: Side, groups: Vec<CommentGroup>) {
         for group in groups {
             self.tree
                 .comments
                 .entry(node)
                 .or_default()
-                .push(CommentGroup { position, ..group });
+                .push(CommentGroup { side, ..group });
         }
     }
 

@@ -3,7 +3,7 @@
 use super::{Parser, Result};
 use crate::syntax::source::Pos;
 use crate::syntax::token::Tok;
-use crate::syntax::tree::{Alias, CommentGroup, Expr, ExprId, ListCommas, LitKind, NodeId, Op};
+use crate::syntax::tree::{Alias, Expr, ExprId, ListCommas, LitKind, NodeId, Op, Side};
 use smallvec::SmallVec;
 
 type Items = SmallVec<ExprId, 8>;
@@ -122,7 +122,7 @@ impl Parser<'_> {
             parts.push(inner);
 
             self.skip_line_end();
-            self.give_comments(NodeId::Expr(inner), CommentGroup::AFTER);
+            self.give_comments(NodeId::Expr(inner), Side::After);
             if !matches!(self.token.tok, Tok::StrMiddle | Tok::StrTail) {
                 return self.expected("')' for string interpolation");
             }
@@ -197,7 +197,7 @@ impl Parser<'_> {
         let inside = std::mem::take(&mut self.comments);
         let end = self.expect(bracket)?;
         let x = self.tree.push_expr(build(end), start);
-        self.attach(NodeId::Expr(x), CommentGroup::INSIDE, inside);
+        self.attach(NodeId::Expr(x), Side::Inside, inside);
         Ok(x)
     }
 

@@ -5,11 +5,11 @@ use crate::syntax::chars::is_print;
 use crate::syntax::literal::{Content, unquote};
 use crate::syntax::source::Pos;
 use crate::syntax::token::Tok;
-use crate::syntax::tree::{CommentGroup, Decl, DeclId, Import, ImportSpec, NodeId, SpecId, Specs};
+use crate::syntax::tree::{Decl, DeclId, Import, ImportSpec, NodeId, Side, SpecId, Specs};
 
 impl Parser<'_> {
     pub(super) fn file(&mut self, options: &Options) -> Result<()> {
-        self.give_comments(NodeId::File, CommentGroup::BEFORE);
+        self.give_comments(NodeId::File, Side::Before);
 
         let mut experiments = Vec::new();
         while self.is_at(Tok::Attribute) {
@@ -90,12 +90,12 @@ impl Parser<'_> {
                 let id = self.with_comments(Self::import_spec, |_, id| NodeId::Spec(id))?;
                 self.end_header_line()?;
                 self.take(Tok::Comma);
-                self.give_comments(NodeId::Spec(id), CommentGroup::AFTER);
+                self.give_comments(NodeId::Spec(id), Side::After);
             }
 
             // The declaration gets the next ID.
             let id = DeclId(self.tree.decl_count() as u32);
-            self.give_comments(NodeId::Decl(id), CommentGroup::INSIDE);
+            self.give_comments(NodeId::Decl(id), Side::Inside);
             rparen = self.expect(Tok::RParen)?;
         } else {
             self.import_spec()?;

@@ -6,8 +6,8 @@ use super::{Parser, Result, Stopped, append, run_from};
 use crate::syntax::source::{Pos, Rel};
 use crate::syntax::token::Tok;
 use crate::syntax::tree::{
-    Alias, AttrId, Attribute, Attrs, CommentGroup, Constraint, Decl, DeclId, Decls, Expr, ExprId,
-    Field, FieldExtra, Ident, LitKind, NodeId, PostfixAlias,
+    Alias, AttrId, Attribute, Attrs, Constraint, Decl, DeclId, Decls, Expr, ExprId, Field,
+    FieldExtra, Ident, LitKind, NodeId, PostfixAlias, Side,
 };
 use smallvec::SmallVec;
 
@@ -301,7 +301,7 @@ impl Parser<'_> {
                 return Err(Stopped);
             }
         }
-        self.give_comments(item, CommentGroup::AFTER);
+        self.give_comments(item, Side::After);
         Ok(())
     }
 }

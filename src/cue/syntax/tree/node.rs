@@ -417,21 +417,46 @@ pub struct Comment {
 /// Comments on consecutive lines.
 #[derive(Clone, PartialEq, Debug)]
 pub struct CommentGroup {
-    /// True if the group is directly above the node.
-    pub doc: bool,
-    /// True if the group is on the line of the previous token.
-    pub line: bool,
-    /// 0 if the group comes before the node, 1 if it is inside the node itself, and more if it
-    /// follows the node.
-    pub position: u8,
+    /// Where it is in relation to its node.
+    pub side: Side,
+    /// Which code it touches.
+    pub touches: Touches,
     /// The comments.
     pub list: Vec<Comment>,
 }
 
+/// The place of a comment in relation to the node that has it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Side {
+    /// Before the node.
+    Before,
+    /// In the empty brackets of the node, or between the names of a loop.
+    Inside,
+    /// After the node.
+    After,
+}
+
+/// The code that a comment touches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Touches {
+    /// It ends the line of the token before it.
+    Previous,
+    /// It is directly above the next token, which makes it a doc comment.
+    Next,
+    /// It has lines of its own, and no token is directly below it.
+    Nothing,
+}
+
 impl CommentGroup {
-    pub(crate) const BEFORE: u8 = 0;
-    pub(crate) const INSIDE: u8 = 1;
-    pub(crate) const AFTER: u8 = 2;
+    /// Returns true for a doc comment.
+    pub fn is_doc(&self) -> bool {
+        self.touches == Touches::Next
+    }
+
+    /// Returns true if it ends a line of code.
+    pub fn ends_line(&self) -> bool {
+        self.touches == Touches::Previous
+    }
 }
 
 #[allow(dead_code, reason = "keeps the sizes the memory budget counts on")]

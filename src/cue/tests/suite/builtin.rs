@@ -156,10 +156,7 @@ fn arguments_of_other_kinds_are_refused() {
 #[test]
 fn arguments_of_another_number_are_refused() {
     for (package, f) in functions() {
-        let needed = f.parameters.iter().filter(|p| {
-            let constraint = p.constraint;
-            constraint.is_none_or(|c| c.default_text.is_empty())
-        });
+        let needed = f.parameters.iter().filter(|p| p.default.is_empty());
         let needed = needed.count();
         let samples: Vec<&str> = f.parameters.iter().map(|p| of_kind(p.kind)).collect();
         let more = [samples.as_slice(), &["1"]].concat();

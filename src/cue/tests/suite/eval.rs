@@ -10,7 +10,6 @@ mod limit;
 mod need;
 mod properties;
 mod uncaught;
-mod unsettled;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,7 +25,7 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 struct Bare;
 
 impl Library for Bare {
-    fn package(&self, _: &str) -> Option<&'static Package> {
+    fn package(&self, _: &str) -> Option<Package> {
         None
     }
 

@@ -3,7 +3,7 @@
 use pravo_archive::Archive;
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::decode::jsonschema::{kind_of, read};
-use pravo_cue::eval::context::Evaluator;
+use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::package::PackageSource;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::print::{Profile, print_value};

@@ -3,7 +3,7 @@
 //! `PRAVO_UPDATE=1` rewrites the expectations in `tests/cue/syntax`.
 
 use pravo_archive::Archive;
-use pravo_cue::syntax::attribute::arguments;
+use pravo_cue::syntax::attribute::{Argument, arguments};
 use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::literal::{Content, quote_bytes, quote_multi, quote_string, unquote};
 use pravo_cue::syntax::names::{Name, Names};
@@ -276,9 +276,11 @@ fn arguments_are_parted_at_commas_outside_quotes() {
         ("it's", &[("", "it's")]),
     ];
     for (body, want) in cases {
-        let read = arguments(body);
-        let got: Vec<_> = read.iter().map(|a| (a.key, a.value())).collect();
-        let want: Vec<_> = want.iter().map(|(k, v)| (*k, (*v).to_owned())).collect();
+        let got = arguments(body);
+        let want = Vec::from_iter(want.iter().map(|(key, value)| match *key {
+            "" => Argument::Plain((*value).to_owned()),
+            key => Argument::Named(key, (*value).to_owned()),
+        }));
         assert_eq!(got, want, "{body}");
     }
 }

@@ -1,10 +1,9 @@
 //! Finds the workspace that a `cloud` block names, which is the value of `terraform.workspace`.
 
 use super::Folder;
-use super::link::take_over::sync_of;
 use crate::context::CloudWorkspaces;
 use crate::error::Error;
-use pravo_spec::terraform::{Place, written_settings};
+use pravo_spec::terraform::Place;
 use pravo_terraform::{Configuration, Inputs, is_configuration_file};
 
 const DEFAULT: &str = "default";
@@ -17,11 +16,7 @@ impl Folder<'_> {
             _ => return Ok(selected),
         };
 
-        if self.has_state_of(&selected) {
-            self.warn_once(format!(
-                "terraform.workspace stays {selected:?}, as an earlier release had it for this \
-                 state, although the cloud block names {name:?}"
-            ));
+        if self.keeps_workspace(&selected, name) {
             return Ok(selected);
         }
         if selected != DEFAULT {
@@ -44,13 +39,6 @@ impl Folder<'_> {
             )));
         }
         Ok(())
-    }
-
-    /// Whatever opens the state reports its errors.
-    fn has_state_of(&self, workspace: &str) -> bool {
-        let settings = written_settings(&self.load_options(), self.host(), workspace).ok();
-        let state = settings.and_then(|it| self.storage.open_as_stored(&it.state).ok());
-        state.is_some_and(|it| sync_of(&it).is_some_and(|sync| sync.workspace() == workspace))
     }
 
     fn server(&self) -> Option<&CloudWorkspaces> {

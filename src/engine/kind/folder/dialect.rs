@@ -10,7 +10,7 @@ use super::init_record::InitRecord;
 use super::link::compare::{EarlyComparison, TfstateStatus, compare};
 use super::link::take_over::sync_of;
 use super::{Folder, workspace};
-use crate::context::{Context, EarlyState};
+use crate::context::EarlyState;
 use crate::error::Error;
 use crate::parallel;
 use crate::tfstate::TfstateContents;
@@ -130,7 +130,7 @@ impl Folder<'_> {
             minor.filter(|it| pravo_terraform::Rules::differ_in(file.dialect, *it));
     }
 
-    fn given_dialect(&self) -> Option<Dialect> {
+    pub(super) fn given_dialect(&self) -> Option<Dialect> {
         match &self.planned {
             _ if self.snapshot.is_some() => self.read_settings()?.dialect,
             Some(planned) => Some(planned.dialect),
@@ -194,18 +194,8 @@ impl Folder<'_> {
         self.folder_facts.early_state.lock().ok()?.take()
     }
 
-    /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once
-    /// they have applied it.
-    pub(super) fn recorded_dialect(&self, sync: &TfstateSync) -> Option<Dialect> {
-        match sync.dialect() {
-            None if sync.has_changes() => Some(Dialect::OpenTofu),
-            None => self.dialect_of_tfstate(sync),
-            recorded => recorded,
-        }
-    }
-
     /// Returns the tool that wrote the state file which was taken over, if its providers show that.
-    fn dialect_of_tfstate(&self, sync: &TfstateSync) -> Option<Dialect> {
+    pub(super) fn dialect_of_tfstate(&self, sync: &TfstateSync) -> Option<Dialect> {
         let version = sync.imported()?;
         self.locked().dialect_of(version.sources.values())
     }
@@ -257,24 +247,6 @@ impl Folder<'_> {
                 .is_some_and(|it| it.contains("tofu init")),
         }
     }
-}
-
-/// Returns the tool that an export of a folder's state is for. An earlier release may have applied
-/// a folder of Terraform's in the other dialect, so its file counts here too.
-///
-/// The sync record shows that the root is a folder, even while a stray `.cue` file hides that.
-pub(crate) fn dialect_for_export(context: &Context, sync: &TfstateSync) -> Dialect {
-    let folder = Folder::of(context);
-    let of_terraform = || {
-        folder
-            .dialect_of_tfstate(sync)
-            .filter(|it| *it == Dialect::Terraform)
-    };
-    folder
-        .given_dialect()
-        .or_else(of_terraform)
-        .or(sync.dialect())
-        .unwrap_or_default()
 }
 
 impl Locked {

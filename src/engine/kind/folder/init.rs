@@ -10,10 +10,8 @@ use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions, InitReport, InstalledProvider, emit, options};
-use crate::invocation::plugins::{lock_file, warn_of_missing_configuration};
+use crate::invocation::plugins::warn_of_missing_configuration;
 use crate::project::Project;
-use pravo_actors::FoundProvider;
-use pravo_actors::plugins::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_install::modules::{DefaultRegistry, Modules};
 use pravo_model::meta::Dialect;
@@ -96,10 +94,6 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     if let Some(directories) = &arguments.plugin_dirs {
         Folder::of(context).remember_plugin_dirs(directories)?;
     }
-    let terraform_lock = match lock_file(context) {
-        LockFile::Own if !arguments.upgrade => read_terraform_lock(context)?,
-        _ => Lock::default(),
-    };
 
     let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
     let mut installer = Installer::new(options(&context.storage, arguments), &listener)?;
@@ -115,20 +109,6 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
 
     let providers =
         providers::install_all(context, arguments, &mut installer, &configuration, of_tests)?;
-    for (FoundProvider { located, .. }, _) in &providers {
-        if let Some(theirs) = terraform_lock.get(&located.source)
-            && theirs.version.to_string() != located.version
-        {
-            context.warn(&format!(
-                "pravo uses {} of {}, and {TERRAFORM_LOCK_FILE} has {}; to follow that, delete \
-                 {LOCK_FILE} and run {} again",
-                located.version,
-                located.source,
-                theirs.version,
-                context.command("init")
-            ));
-        }
-    }
 
     // Without providers OpenTofu leaves nothing, so Terragrunt passes an edited backend on.
     let has_providers = providers
@@ -252,16 +232,6 @@ pub(crate) fn install_called(
     }
     modules.finish()?;
     Ok(requirements)
-}
-
-fn read_terraform_lock(context: &Context) -> Result<Lock, Error> {
-    let Some(bytes) = context.read_input(TERRAFORM_LOCK_FILE)? else {
-        return Ok(Lock::default());
-    };
-    let lock = Lock::parse(&pravo_spec::decode(bytes).text)
-        .map_err(|problem| format!("{TERRAFORM_LOCK_FILE}: {problem}"))?;
-
-    Ok(lock)
 }
 
 /// Returns the settings of a folder if both its states are on this machine.

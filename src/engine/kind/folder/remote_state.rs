@@ -30,7 +30,7 @@ struct Output {
     kind: Option<Value>,
     #[serde(default)]
     sensitive: bool,
-    /// True if an earlier release has recorded it for a folder, and it may have been a set.
+    /// True if a folder has recorded it without a type, so that it may have been a set.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     lacks_type: bool,
 }

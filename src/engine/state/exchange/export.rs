@@ -12,11 +12,10 @@ use crate::tfstate;
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, Mode, Outputs, json};
-use pravo_model::{AttributePath, Record};
+use pravo_model::{AttributePath, NewFile, Record};
 use pravo_store::State;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
-use tempfile::NamedTempFile;
 
 /// The names that [`StateEditor::export_tfstate`] has given. No two things share one.
 #[derive(Clone, Debug)]
@@ -170,11 +169,8 @@ fn next_stamp(context: &Context, state: &State) -> Result<TfstateVersion, Error>
 }
 
 fn write_new(path: &Path, text: &str) -> io::Result<()> {
-    let mut file = NamedTempFile::new_in(path.parent().unwrap_or(path))?;
-    file.write_all(text.as_bytes())?;
-    file.as_file().sync_all()?;
-    file.persist_noclobber(path)?;
-    Ok(())
+    let file = NewFile::beside(path, NewFile::PRIVATE)?;
+    file.with(text)?.synced()?.create()
 }
 
 /// Writes the sensitive paths of CUE as Terraform does, which ignores any other spelling.

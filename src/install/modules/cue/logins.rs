@@ -6,6 +6,7 @@ use super::Settings;
 use crate::Event;
 use docker_credential::{CredentialRetrievalError, DockerCredential, get_credential_from_reader};
 use oci_client::secrets::RegistryAuth;
+use pravo_model::encoding::decode;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -84,7 +85,7 @@ fn docker_login(name: &str, text: &str, host: &str) -> Result<RegistryAuth, Stri
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    let text = fs::read_to_string(file)
-        .map_err(|error| format!("cannot read {}: {error}", file.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+    let bytes =
+        fs::read(file).map_err(|error| format!("cannot read {}: {error}", file.display()))?;
+    Ok(decode(bytes).text)
 }

@@ -9,7 +9,6 @@ use crate::terraform::TfstateVersion;
 const SERIAL_STEP: u64 = 1_000;
 
 /// The distance of the first export from the imported file, on which Terraform may work for weeks.
-/// Earlier releases left it before each export.
 const EXPORT_STEP: u64 = 1_000_000;
 
 /// The highest serial number that all servers can keep. The steps shrink on the way there.

@@ -96,11 +96,8 @@ fn missing_function(callee: &str) -> Option<String> {
     let Some(path) = StandardLibrary.import_path(name) else {
         return crate::cue::functions::instead_of(wrong.trim_start_matches('#'));
     };
-    let members = StandardLibrary
-        .package(path)?
-        .items
-        .iter()
-        .map(|(member, _)| *member);
+    let package = StandardLibrary.package(path)?;
+    let members = package.items.iter().map(|(member, _)| *member);
     let has_word = |member: &&str| member.to_lowercase().contains(&wrong.to_lowercase());
     Some(
         match nearest(wrong, members.clone()).or_else(|| members.clone().find(has_word)) {

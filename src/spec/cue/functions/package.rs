@@ -5,39 +5,36 @@
 
 use crate::cue::generate::FUNCTIONS_TEXT;
 use pravo_cue::builtin::{Kind, StandardLibrary};
-use pravo_cue::eval::library::{Call, Func, Item, Library, Matcher, Package, Param, R};
+use pravo_cue::eval::library::{Body, Call, Func, Item, Library, Matcher, Package, Param, R};
 use pravo_cue::eval::value::Val;
 use pravo_terraform::pure;
 use serde_json::json;
 
 const IMPORT: &str = "pravo/native";
 
-static NATIVE: Package = Package {
-    path: IMPORT,
-    items: &[(
-        "Call",
-        Item::Func(Func {
-            name: "Call",
-            package: IMPORT,
-            params: &[Param::of(Kind::STRING), Param::of(Kind::STRING)],
-            result: Kind::STRING,
-            non_concrete: false,
-            raw: false,
-            added: 0,
-            call,
-        }),
-    )],
-    source: "",
+const CALL: Func = Func {
+    name: "Call",
+    package: IMPORT,
+    params: &[Param::of(Kind::STRING), Param::of(Kind::STRING)],
+    result: Kind::STRING,
+    non_concrete: false,
+    raw: false,
+    body: Body::Direct(call),
 };
 
 /// CUE's standard library, and that builtin.
 pub(crate) struct Builtins;
 
 impl Library for Builtins {
-    fn package(&self, path: &str) -> Option<&'static Package> {
-        StandardLibrary
-            .package(path)
-            .or((path == IMPORT).then_some(&NATIVE))
+    fn package(&self, path: &str) -> Option<Package> {
+        if path != IMPORT {
+            return StandardLibrary.package(path);
+        }
+        Some(Package {
+            path: IMPORT,
+            items: vec![(CALL.name, Item::Func(CALL))],
+            source: "",
+        })
     }
 
     fn import_path(&self, name: &str) -> Option<&'static str> {

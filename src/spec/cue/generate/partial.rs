@@ -2,7 +2,7 @@
 //! tens of megabytes, and building all of it would cost more than the rest of a small plan.
 //!
 //! Each resource and data source is stored on a line of its own, so the others can be skipped
-//! without parsing them. The file of an earlier release is one line, and is only slower to read.
+//! without parsing them. A file that is laid out otherwise is only slower to read.
 
 use super::{FORMAT, StoredSchema, broken, read_schema};
 use pravo_model::schema::PluginCapabilities;

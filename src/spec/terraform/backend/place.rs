@@ -61,7 +61,7 @@ impl Place {
         Ok(place)
     }
 
-    /// Earlier releases remembered the query itself.
+    /// Returns its names, with a digest in place of the query of an address.
     fn names_without_query(&self) -> Names {
         let mut names = self.names.clone();
         if let Some(address) = names

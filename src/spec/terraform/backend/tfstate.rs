@@ -201,7 +201,7 @@ impl fmt::Display for Tfstate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.bucket {
             Some(bucket) => write!(f, "{bucket}/{}", self.path),
-            // Earlier releases remembered an address with its query.
+            // A remembered address may have its query, and that a token.
             None if self.server.is_some() => {
                 f.write_str(self.path.split('?').next().unwrap_or_default())
             }

@@ -75,8 +75,8 @@ impl Locker {
         Ok(())
     }
 
-    /// Undoes the moves and imports that plans of earlier releases have written, as far as a plan
-    /// has undone them and no apply has confirmed them since.
+    /// Undoes the moves and imports that are marked as unconfirmed, as far as a plan has undone
+    /// them and no apply has confirmed them since.
     ///
     /// # Errors
     /// Fails if a node is locked, or the state can't be written.

@@ -2,7 +2,6 @@
 
 use super::value::Value;
 use crate::builtin::float_format::format_float;
-use crate::builtin::packages::binary::hex_text;
 use crate::builtin::quote_go;
 use crate::regexp::Regexp;
 use std::sync::LazyLock;
@@ -172,9 +171,9 @@ fn formatted(verb: char, value: &Value, spec: &Spec<'_>) -> String {
         ('o', Value::Int(n, _)) => spec.pad(&integer(*n, 8, spec), true),
         ('x', Value::Int(n, _)) => spec.pad(&integer(*n, 16, spec), true),
         ('X', Value::Int(n, _)) => spec.pad(&integer(*n, 16, spec).to_uppercase(), true),
-        ('x', Value::Str(s)) => spec.pad(&hex_text(s.as_bytes()), false),
-        ('X', Value::Str(s)) => spec.pad(&hex_text(s.as_bytes()).to_uppercase(), false),
-        ('x', Value::Bytes(b)) => spec.pad(&hex_text(b), false),
+        ('x', Value::Str(s)) => spec.pad(&hex::encode(s.as_bytes()), false),
+        ('X', Value::Str(s)) => spec.pad(&hex::encode_upper(s.as_bytes()), false),
+        ('x', Value::Bytes(b)) => spec.pad(&hex::encode(b), false),
         ('c', Value::Int(n, _)) => spec.pad(&character(*n).to_string(), false),
         ('q', Value::Int(n, _)) => spec.pad(&format!("'{}'", character(*n)), false),
         ('U', Value::Int(n, _)) => spec.pad(&format!("U+{n:04X}"), false),

@@ -70,9 +70,7 @@ pub(super) fn call(name: &str, args: &[Value]) -> Result<Value, String> {
         },
         "html" => text(escape(&format::print(args), true)),
         "js" => text(js(&format::print(args))),
-        "urlquery" => text(crate::builtin::packages::net::query_escape(&format::print(
-            args,
-        ))),
+        "urlquery" => text(crate::text::percent::query_escape(&format::print(args))),
         "call" => Err("data has no functions".into()),
         "eq" => is_among(&args[0], &args[1..]).map(Value::Bool),
         "ne" => Ok(Value::Bool(!are_equal(&args[0], &args[1])?)),

@@ -318,11 +318,7 @@ impl Evaluator {
                 && !self.is_absence(*error)
                 && !(self.is_unknown(*error) && self.view().waits_for_input(*error))
         };
-        let error = errors.find(drops).unwrap_or_default();
-        if error.is_some() {
-            self.note_unsettled(self.errors[error].node);
-        }
-        error
+        errors.find(drops).unwrap_or_default()
     }
 
     /// Returns a key that two unfinished trials share if all further picks give both the same

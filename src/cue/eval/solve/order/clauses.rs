@@ -122,7 +122,7 @@ impl Evaluator {
 
     /// Returns the literals that a loop gives to `v` twice in a row, sorted.
     pub(crate) fn repeated_literals(&self, v: VId) -> Vec<SId> {
-        if self.structs(v).iter().all(|it| it.repeats == 0) {
+        if !self.vertices[v].has_repeated_struct() {
             return Vec::new();
         }
 

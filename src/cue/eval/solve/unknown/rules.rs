@@ -26,7 +26,7 @@ pub(crate) enum Reads {
     AsPrinted,
 }
 
-pub(crate) fn reads(f: &Func, index: usize) -> Reads {
+pub(crate) fn reads(f: Func, index: usize) -> Reads {
     match (f.package, f.name) {
         _ if index > 0 => Reads::Everything,
         ("", "len")
@@ -173,7 +173,7 @@ impl UnknownValues<'_> {
     }
 
     /// Returns the unknown in what a builtin reads of its arguments.
-    pub(crate) fn unknown_arguments(&mut self, f: &Func, args: &[Val]) -> Option<ErrId> {
+    pub(crate) fn unknown_arguments(&mut self, f: Func, args: &[Val]) -> Option<ErrId> {
         let mut unknowns = Vec::new();
         for (index, arg) in args.iter().enumerate() {
             let Data::Vertex(v) = arg.data else { continue };

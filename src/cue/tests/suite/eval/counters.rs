@@ -5,9 +5,6 @@ use std::sync::Arc;
 
 use super::{load, load_with};
 use pravo_cue::builtin::StandardLibrary;
-use pravo_cue::eval::Evaluator;
-use pravo_cue::eval::label::Label;
-use pravo_cue::eval::units::{UnitFill, Units};
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
 
@@ -33,13 +30,6 @@ pub(super) fn estate(zones: usize) -> String {
     out
 }
 
-fn zone(e: &mut Evaluator, z: usize) -> Vec<Label> {
-    let mut names = vec![format!("net_{z}")];
-    names.extend((0..3).map(|s| format!("sub_{z}_{s}")));
-    names.extend((0..6).map(|m| format!("vm_{z}_{m}")));
-    names.iter().map(|n| e.string_label(n)).collect()
-}
-
 #[test]
 fn one_path_begins_few_vertices() {
     let (mut e, p) = load(&[&estate(300)]);
@@ -50,49 +40,6 @@ fn one_path_begins_few_vertices() {
     assert_eq!(e.compact(Val::bare(Data::Vertex(v))), "string | null");
     let begun = e.counters().begun - before;
     assert!(begun < 100, "{begun} vertices");
-}
-
-#[test]
-fn a_fill_costs_what_its_readers_cost_and_leaves_nothing() {
-    let (mut e, p) = load(&[&estate(300)]);
-    let root = e.root(p);
-    e.finalize(root);
-    let first = e.counters();
-    assert!(first.begun > 15_000, "{first:?}");
-    assert!(first.working < 10, "{first:?}");
-    let mut units = Units::default();
-    let labels = zone(&mut e, 150);
-    let id = e.string_label("id");
-    let mut held = 0;
-    for round in 0..20 {
-        let before = e.counters().begun;
-        let text = e.new_string(&format!("id {round}"));
-        let value = e.data_scalar(text);
-        let below = vec![id];
-        let mut fills = vec![UnitFill { below, value }];
-        for label in &labels {
-            let own = std::mem::take(&mut fills);
-            assert!(e.reset_unit(&mut units, root, &[*label], &own));
-        }
-        e.recycle();
-        for label in &labels {
-            let v = e.field(root, *label).expect("the field stays");
-            e.finalize(v);
-        }
-        let counters = e.counters();
-        assert!(
-            (counters.begun - before) * 100 < first.begun,
-            "{counters:?}"
-        );
-        assert!(counters.working < 10, "{counters:?}");
-        if round == 1 {
-            held = counters.vertices;
-        }
-        assert!(held == 0 || counters.vertices <= held, "{counters:?}");
-    }
-    let read = ["sub_150_1", "triggers", "net"].map(|n| e.string_label(n));
-    let v = e.eval_path(root, &read).expect("the path is there");
-    assert_eq!(e.compact(Val::bare(Data::Vertex(v))), "\"id 19\"");
 }
 
 #[test]

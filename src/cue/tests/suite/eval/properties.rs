@@ -5,7 +5,6 @@ use proptest::prelude::*;
 use super::load;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::kind::ArcType;
-use pravo_cue::eval::units::{UnitFill, Units};
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 
@@ -233,43 +232,5 @@ proptest! {
         let root = f.root(p);
         f.finalize(root);
         prop_assert_eq!(filled, canonical(&mut f, root));
-    }
-
-    #[test]
-    fn single_vertices_again_equal_all_again(fields in program(), at in 0usize..6, value in 1i32..4) {
-        let text = fields.join("\n");
-        let (mut e, p) = load(&[&text]);
-        let root = e.root(p);
-        e.finalize(root);
-        let mut units = Units::default();
-        let at = at % fields.len();
-        for i in at..fields.len() {
-            let label = e.string_label(&format!("f{i}"));
-            let fills = if i == at {
-                vec![UnitFill { below: Vec::new(), value: e.data_scalar(Val::bare(Data::Int(value))) }]
-            } else {
-                Vec::new()
-            };
-            prop_assert!(e.reset_unit(&mut units, root, &[label], &fills));
-        }
-        e.recycle();
-        let mut again = Vec::new();
-        for i in 0..fields.len() {
-            let label = e.string_label(&format!("f{i}"));
-            let v = e.field(root, label).expect("the field stays");
-            e.finalize(v);
-            again.push(canonical(&mut e, v));
-        }
-        let (mut f, p) = load(&[&text]);
-        let label = f.string_label(&format!("f{at}"));
-        let data = f.data_scalar(Val::bare(Data::Int(value)));
-        f.fill(p, &[label], data);
-        let root = f.root(p);
-        f.finalize(root);
-        for (i, one) in again.iter().enumerate() {
-            let label = f.string_label(&format!("f{i}"));
-            let v = f.field(root, label).expect("the field is there");
-            prop_assert_eq!(one, &canonical(&mut f, v));
-        }
     }
 }

@@ -1,8 +1,8 @@
 //! The files that `pravo init` writes: those of the module that a root belongs to.
 
 use crate::error::Error;
-use pravo_model::InputFiles;
-use pravo_spec::generate::{EARLIER_SCHEMA_FILE, GeneratedFile, is_part};
+use pravo_model::{InputFiles, NewFile};
+use pravo_spec::generate::{GeneratedFile, is_part};
 use pravo_spec::{module_directory, root_package};
 use std::collections::BTreeSet;
 use std::fs;
@@ -112,12 +112,7 @@ impl Module {
             for entry in fs::read_dir(&directory).map_err(unreadable)? {
                 let entry = entry.map_err(unreadable)?;
                 let path = entry.path();
-                if entry
-                    .file_name()
-                    .to_str()
-                    .is_some_and(|name| is_part(name) || name == EARLIER_SCHEMA_FILE)
-                    && !kept.contains(&path)
-                {
+                if entry.file_name().to_str().is_some_and(is_part) && !kept.contains(&path) {
                     fs::remove_file(&path)
                         .map_err(|error| format!("cannot remove {}: {error}", self.shown(&path)))?;
                     changed.insert(directory.clone());
@@ -140,9 +135,9 @@ impl Module {
         };
         let directory = path.parent().unwrap_or(Path::new("."));
         fs::create_dir_all(directory).map_err(failed)?;
-        let temporary = directory.join(format!(".{}.tmp", std::process::id()));
-        fs::write(&temporary, &file.bytes).map_err(failed)?;
-        fs::rename(&temporary, &path).map_err(failed)?;
+        NewFile::beside(&path, NewFile::SHARED)
+            .and_then(|new| new.with(&file.bytes)?.replace())
+            .map_err(failed)?;
         Ok(true)
     }
 }

@@ -126,8 +126,8 @@ async fn newer_transactions(state: &State) -> Result<Vec<String>, pravo_store::E
         .await
 }
 
-/// Finds the types that an earlier release has not recorded. Like
-/// [`keep_configured_marks`], it drops the marks that Terraform would not make.
+/// Finds the types of the outputs that were recorded without one. Like [`keep_configured_marks`],
+/// it drops the marks that Terraform would not make.
 fn restore(
     context: &Context,
     stored: impl FnOnce() -> Result<Records, Error>,

@@ -1,9 +1,10 @@
 //! Reads the backend `s3`.
 
 use super::{ENDPOINT, Names, Tfstate, Written, endpoint_url, is_key, names, store_name};
+use crate::terraform::seconds_in_go;
 use pravo_model::file_path::clean;
 use pravo_model::meta::{AssumeRole, Encryption, is_bucket_name};
-use pravo_model::time::{saturating_seconds, seconds_in_go};
+use pravo_model::time::saturating_seconds;
 use pravo_model::{BucketLocation, StaticKeys};
 
 pub(super) fn locate(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
