@@ -47,8 +47,8 @@ pub(crate) struct Node {
 
 /// The stages in the life of a node.
 pub(crate) enum NodeState {
-    /// In a plan: it waits for its dependencies, and keeps the messages of those that changed.
-    Waiting(Vec<DependencyChanged>),
+    /// In a plan: it waits for its dependencies, and counts the messages of those that changed.
+    Waiting(usize),
     /// In an apply: it holds its planned change and its record until its next step.
     Planned(Box<ApplyWork>),
     /// The node is planning or applying, and has not yet reported to the planner.
@@ -131,7 +131,7 @@ impl Handler<DependencyChanged> for Node {
         );
 
         if let NodeState::Waiting(received) = &mut self.state {
-            received.push(message);
+            *received += 1;
         }
     }
 }
@@ -144,10 +144,10 @@ impl Handler<PlanNode> for Node {
         let NodeState::Waiting(received) = self.begin_work() else {
             unreachable!("an actor is asked for one plan");
         };
-        tracing::debug!(target: LOG, node = %self.address, messages = received.len(), "PlanNode");
+        tracing::debug!(target: LOG, node = %self.address, messages = received, "PlanNode");
 
         let context = Rc::clone(&self.context);
-        let is_reached = !received.is_empty();
+        let is_reached = received > 0;
         let visit = async move { visit::declared(&context, input, is_reached).await };
         self.spawn_visit(visit, ctx);
     }

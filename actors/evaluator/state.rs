@@ -554,17 +554,18 @@ impl EvalState {
     /// Returns the dependencies of these nodes that are not filled in yet, in topological order. A
     /// node that was skipped without evaluation has not filled in its own.
     fn unfilled_dependencies(&mut self, indexes: &[usize]) -> Vec<usize> {
-        let mut found = Vec::new();
+        let mut found = rustc_hash::FxHashSet::default();
         let mut open: Vec<usize> = indexes.to_vec();
         while let Some(index) = open.pop() {
             if !std::mem::replace(&mut self.nodes[index].above, true) {
                 let upstream = self.graph.graph.upstream(index);
-                found.extend_from_slice(upstream);
-                open.extend_from_slice(upstream);
+                let new = upstream.iter().filter(|it| found.insert(**it));
+                open.extend(new);
             }
         }
+
+        let mut found = Vec::from_iter(found);
         found.sort_by_key(|index| self.ranks[*index]);
-        found.dedup();
         found
     }
 

@@ -8,6 +8,7 @@ use pravo_model::record::{Attributes, Mode};
 use pravo_model::{AttributePath, Name, PrivateData, Record, Time, TransactionId, json, sensitive};
 use pravo_plan::Triggers;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Says how a write affects the generation of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +63,7 @@ impl Writer<'_> {
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
         record.extras.private = PrivateData::new(object.private.clone());
-        record.dependencies = Box::from(&*node.dependencies);
+        record.dependencies = Arc::clone(&node.dependencies);
         if decl.mode == Mode::Managed {
             record.add_uses(
                 self.graph

@@ -30,7 +30,7 @@ pub(crate) const NODES_PER_CHECK: usize = 1000;
 
 /// The bounds on the bytes by which a process may grow after it is configured. Some plugins keep
 /// 20 KB of every call. One that can't be measured is never replaced.
-const MIN_GROWTH: u64 = 1 << 27;
+const MIN_GROWTH: u64 = 1 << 26;
 pub(crate) const MAX_GROWTH: u64 = 1 << 30;
 
 /// The instance that a process is configured for.

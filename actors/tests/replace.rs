@@ -220,7 +220,7 @@ proptest! {
         let deleted = |name: &str| calls.iter().position(|call| *call == format!("delete {name}"));
         for (address, record) in &records {
             let Some(end) = deleted(address.as_str()) else { continue };
-            for used in &record.dependencies {
+            for used in record.dependencies.iter() {
                 if let Some(after) = deleted(used.as_str()) {
                     prop_assert!(end < after, "{address} uses {used}: {calls:?}");
                 }

@@ -6,6 +6,7 @@
 //! of released plugins or without `tofu`, pravo's figures stand alone.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
+#![allow(clippy::print_stderr, reason = "it shows each row as it comes")]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
 
 #[path = "../common"]

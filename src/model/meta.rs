@@ -30,8 +30,8 @@ pub const FORMAT: u64 = 1;
 /// plain text into it.
 pub const SEALED_FORMAT: u64 = 2;
 
-/// The format of a state, clear or sealed, in which a record has depended on a group. An older
-/// release could not order its destroys.
+/// The format of a state, clear or sealed, in which a record has depended on a group. A reader that
+/// knows no groups could not order its destroys.
 pub const GROUPS_FORMAT: u64 = 3;
 
 /// The metadata of a state.

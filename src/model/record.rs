@@ -7,6 +7,7 @@ mod migrate;
 mod moves;
 mod packed;
 mod provider;
+mod shared_list;
 mod sparse_box;
 
 pub use attributes::{Attributes, PrivateData};
@@ -163,7 +164,7 @@ pub struct Record {
     /// The attributes as the provider returned them.
     pub attributes: Attributes,
     /// The nodes and groups that it depended on directly when it was applied, sorted.
-    pub dependencies: Box<[Address]>,
+    pub dependencies: Arc<[Address]>,
     /// The digest of the configuration that was last applied. It is empty if that apply stopped
     /// halfway.
     pub config_hash: String,
@@ -322,7 +323,7 @@ impl Record {
             origin,
             schema_version: 0,
             attributes,
-            dependencies: Box::default(),
+            dependencies: Arc::default(),
             config_hash: String::new(),
             gone: false,
             revision: 1,
@@ -415,7 +416,7 @@ impl Record {
 
     /// Notes that its object may use these nodes too.
     pub fn add_uses(&mut self, nodes: impl IntoIterator<Item = Address>) {
-        let direct = BTreeSet::from_iter(&self.dependencies);
+        let direct = BTreeSet::from_iter(self.dependencies.iter());
         let is_new = |node: &Address| *node != self.addr && !direct.contains(node);
         let mut all = BTreeSet::from_iter(nodes.into_iter().filter(is_new));
         if !all.is_empty() {
@@ -583,7 +584,7 @@ impl Record {
         });
         let mut record = Self::bare(addr, mode, origin, name, attributes);
         record.schema_version = fields.optional("schema_version")?.unwrap_or_default();
-        record.dependencies = parse_addresses(fields.optional("dependencies")?)?;
+        record.dependencies = shared_list::parse(&mut fields)?;
         record.config_hash = fields.optional("config_hash")?.unwrap_or_default();
         record.gone = fields.optional("gone")?.unwrap_or_default();
         record.revision = fields.take("revision")?;

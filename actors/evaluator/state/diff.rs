@@ -438,7 +438,7 @@ impl EvalState {
                 && undeclared
                     .is_some_and(|it| it.mode == Mode::Managed && !self.graph.undecided.keeps(it))
         };
-        let used = record.iter().flat_map(|record| &record.dependencies);
+        let used = record.iter().flat_map(|record| &*record.dependencies);
         let undeclared = self.input.records.undeclared().map(|record| &record.addr);
         let members = Groups::among(used.clone()).members(undeclared);
 

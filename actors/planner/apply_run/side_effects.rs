@@ -82,7 +82,7 @@ fn inputs_of(graph: &ResourceGraph, address: &Address, records: &Records) -> Vec
     let recorded = records
         .get(address)
         .into_iter()
-        .flat_map(|it| &it.dependencies);
+        .flat_map(|it| &*it.dependencies);
     let former = recorded.filter(is_dropped).filter_map(|it| graph.index(it));
 
     // A provider without settings, such as `random`, has no service in which objects could meet.

@@ -134,7 +134,7 @@ pub(super) fn removed_change(
         gone: entry.gone,
         removed: true,
         dependencies: record
-            .map(|record| Arc::from(&*record.dependencies))
+            .map(|record| Arc::clone(&record.dependencies))
             .unwrap_or_default(),
         dependents: dependents.into(),
         order: ReplaceOrder::DeleteFirst,

@@ -163,8 +163,9 @@ pub(super) fn scoped_reads(
             .is_some_and(|it| it.is_pending())
     };
     let changed = results.entries.indexes().filter(is_change);
-    let mut read =
-        BTreeSet::from_iter(changed.flat_map(|index| graph.inputs(index).chain([index])));
+    // Many nodes may have the same inputs, and `from_iter` would first list them all.
+    let mut read = BTreeSet::new();
+    read.extend(changed.flat_map(|index| graph.inputs(index).chain([index])));
     let is_due =
         |index: &usize| graph.nodes[*index].own_age && results.is_read(graph.graph.address(*index));
     read.extend((0..graph.nodes.len()).filter(is_due));

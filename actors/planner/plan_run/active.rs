@@ -74,8 +74,7 @@ impl<'a> ActiveNodes<'a> {
         self.next += 1;
         (
             id,
-            self.context
-                .spawn_node(address, id, NodeState::Waiting(Vec::new())),
+            self.context.spawn_node(address, id, NodeState::Waiting(0)),
         )
     }
 

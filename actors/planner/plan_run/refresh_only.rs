@@ -116,7 +116,7 @@ impl PlanRun<'_> {
             drifted: true,
             gone: record.gone,
             removed: graph.index(&record.addr).is_none(),
-            dependencies: Arc::from(&*record.dependencies),
+            dependencies: Arc::clone(&record.dependencies),
             dependents: Arc::default(),
             order: ReplaceOrder::default(),
             extras: ChangeExtras {

@@ -30,7 +30,7 @@ pub(super) fn awaited_by<'a>(
 ) -> impl Iterator<Item = &'a Address> {
     let key = graph.nodes[index].decl.resource_type.provider_key.as_str();
     let inputs = graph.instances.get(key).into_iter();
-    inputs.flat_map(|it| &it.dependencies).filter(|input| {
+    inputs.flat_map(|it| &*it.dependencies).filter(|input| {
         let entry = graph.index(input).and_then(|it| results.entries.get(it));
         entry.is_some_and(|it| it.action != Action::NoOp)
     })

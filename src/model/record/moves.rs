@@ -162,7 +162,10 @@ impl MoveBatch {
     /// Returns a record with the new addresses in place of the old ones.
     pub fn apply(&self, record: &Record) -> Record {
         let mut next = record.clone();
-        next.dependencies = self.follow(&record.dependencies).into();
+        // A list that stays as it is stays shared with other records.
+        if record.dependencies.iter().any(|it| self.new_name(it) != it) {
+            next.dependencies = self.follow(&record.dependencies).into();
+        }
         let groups = Groups::among(record.used().map(|it| self.new_name(it)));
         if !record.extras.also_uses.is_empty() || !groups.is_empty() {
             next.extras.also_uses = self.follow_beside(&groups, &record.extras.also_uses);

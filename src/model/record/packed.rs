@@ -17,6 +17,8 @@ pub struct PackedRecords<'a> {
     origins: Vec<Instance>,
     transactions: Vec<TransactionId>,
     #[serde(borrow)]
+    dependencies: Vec<Vec<&'a str>>,
+    #[serde(borrow)]
     entries: Vec<Entry<'a>>,
 }
 
@@ -33,7 +35,7 @@ struct Entry<'a> {
     revision: u64,
     attributes: &'a str,
     private: &'a [u8],
-    dependencies: Vec<&'a str>,
+    dependencies: usize,
     also_uses: Vec<&'a str>,
     config_hash: &'a str,
     commit: Option<&'a str>,
@@ -47,32 +49,47 @@ impl<'a> PackedRecords<'a> {
     /// Packs records.
     pub fn new(records: impl IntoIterator<Item = &'a Record>) -> Self {
         let (mut origins, mut transactions) = (Table::new(), Table::new());
-        let pack = |record| {
-            let mut entry = Entry::new(record, &mut origins, &mut transactions);
+        let mut lists = Table::new();
+
+        let pack = |record: &'a Record| {
+            let list = lists.index(&&*record.dependencies);
+            let mut entry = Entry::new(record, list, &mut origins, &mut transactions);
+
             // The comparison also covers fields that are added to records later.
-            if entry.record(&origins.items, &transactions.items).as_ref() != Some(record) {
+            let dependencies = Arc::clone(&record.dependencies);
+            let unpacked = entry.record(&origins.items, &transactions.items, dependencies);
+            if unpacked.as_ref() != Some(record) {
                 (entry.attributes, entry.text) = ("", Some(record.to_text()));
             }
             entry
         };
+        let entries = records.into_iter().map(pack).collect();
+
+        let texts = |list: &'a [Address]| list.iter().map(Address::as_str).collect();
         Self {
-            entries: records.into_iter().map(pack).collect(),
+            entries,
             origins: origins.items,
             transactions: transactions.items,
+            dependencies: lists.items.into_iter().map(texts).collect(),
         }
     }
 
     /// Returns the records in order, with `None` for a damaged one.
     pub fn records(&self) -> impl Iterator<Item = Option<Record>> {
-        self.entries
-            .iter()
-            .map(|entry| entry.record(&self.origins, &self.transactions))
+        let restored = |list: &Vec<&str>| list.iter().copied().map(Address::restored).collect();
+        let lists: Vec<Arc<[Address]>> = self.dependencies.iter().map(restored).collect();
+
+        self.entries.iter().map(move |entry| {
+            let dependencies = Arc::clone(lists.get(entry.dependencies)?);
+            entry.record(&self.origins, &self.transactions, dependencies)
+        })
     }
 }
 
 impl<'a> Entry<'a> {
     fn new(
         record: &'a Record,
+        dependencies: usize,
         origins: &mut Table<Instance>,
         transactions: &mut Table<TransactionId>,
     ) -> Self {
@@ -97,7 +114,7 @@ impl<'a> Entry<'a> {
                 .private
                 .as_ref()
                 .map_or(&[], PrivateData::bytes),
-            dependencies: record.dependencies.iter().map(Address::as_str).collect(),
+            dependencies,
             also_uses: record
                 .extras
                 .also_uses
@@ -112,13 +129,12 @@ impl<'a> Entry<'a> {
         }
     }
 
-    fn record(&self, origins: &[Instance], transactions: &[TransactionId]) -> Option<Record> {
-        let dependencies = self
-            .dependencies
-            .iter()
-            .copied()
-            .map(Address::restored)
-            .collect();
+    fn record(
+        &self,
+        origins: &[Instance],
+        transactions: &[TransactionId],
+        dependencies: Arc<[Address]>,
+    ) -> Option<Record> {
         if let Some(text) = &self.text {
             // The JSON has the dependencies sorted, and a file that was edited by hand may not.
             return Some(Record {

@@ -1,25 +1,34 @@
 //! The edges of all nodes in one direction, in two allocations.
 
-use std::ops::Index;
+use std::ops::{Index, Range};
 
-/// The indexes of each node's neighbours.
+/// The indexes of each node's neighbours. Consecutive nodes with the same neighbours, such as the
+/// instances of a block, share one list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Edges {
-    /// For each node, the index in `to` after its last neighbour.
-    ends: Vec<usize>,
+    /// For each node, the place of its neighbours in `to`.
+    ranges: Vec<Range<usize>>,
     to: Vec<usize>,
 }
 
 impl Edges {
     /// Adds the next node.
     pub(super) fn push(&mut self, neighbours: impl IntoIterator<Item = usize>) {
+        let start = self.to.len();
         self.to.extend(neighbours);
-        self.ends.push(self.to.len());
+
+        let last = self.ranges.last().cloned().unwrap_or_default();
+        if self.to[last.clone()] == self.to[start..] {
+            self.to.truncate(start);
+            self.ranges.push(last);
+        } else {
+            self.ranges.push(start..self.to.len());
+        }
     }
 
     /// Counts the nodes.
     pub(crate) fn len(&self) -> usize {
-        self.ends.len()
+        self.ranges.len()
     }
 
     /// Builds the edges of `count` nodes from pairs `(from, to)`, and keeps their order.
@@ -35,7 +44,14 @@ impl Edges {
             to[next[from]] = neighbour;
             next[from] += 1;
         }
-        Self { ends: next, to }
+
+        let mut shared = Self::default();
+        let mut start = 0;
+        for end in next {
+            shared.push(to[start..end].iter().copied());
+            start = end;
+        }
+        shared
     }
 
     /// Returns the edges reversed.
@@ -50,7 +66,6 @@ impl Index<usize> for Edges {
 
     #[inline]
     fn index(&self, at: usize) -> &[usize] {
-        let start = at.checked_sub(1).map_or(0, |before| self.ends[before]);
-        &self.to[start..self.ends[at]]
+        &self.to[self.ranges[at].clone()]
     }
 }

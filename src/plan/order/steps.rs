@@ -8,6 +8,9 @@ use pravo_model::Address;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
+/// The number of dependencies up to which a task has its own edge from each.
+const MAX_OWN_EDGES: usize = 2;
+
 /// The kind of work that an apply does for a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepKind {
@@ -162,8 +165,7 @@ pub fn apply_order(
     recorded: &Graph,
 ) -> Result<StepOrder, Vec<Address>> {
     let kept = between(tasks, estate);
-    let mut edges = edges(tasks, estate, &kept);
-    let mut count = 2 * tasks.len() + kept.len();
+    let (mut edges, mut count) = edges(tasks, estate, &kept);
 
     let task_of: HashMap<usize, usize> = (0..tasks.len())
         .filter_map(|task| Some((recorded.index(tasks[task].address)?, task)))
@@ -277,7 +279,8 @@ pub(super) fn nodes_between(ends: &[usize], estate: &Graph) -> Vec<usize> {
     Vec::from_iter((0..is_used.len()).filter(|it| is_user[*it] && is_used[*it]))
 }
 
-fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
+/// Returns the edges that the tasks themselves ask for, and the number of steps so far.
+fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> (Vec<Edge>, usize) {
     let indexes: HashMap<&Address, usize> = tasks
         .iter()
         .enumerate()
@@ -310,6 +313,10 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         }
     }
 
+    // Tasks with the same long list of dependencies wait for one step, which waits for the list.
+    let mut count = 2 * tasks.len() + kept.len();
+    let mut shared_passes = HashMap::new();
+
     for (at, task) in tasks.iter().enumerate() {
         let (end, make) = (end_of(at), make_of(at));
         let replaced = task.step_kind == StepKind::Replaced;
@@ -322,9 +329,23 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             add_edge(end, make_of(*successor), OrderingReason::Same);
         }
 
-        for first in task.declared.iter().filter_map(made) {
-            add_edge(first, make, OrderingReason::Must);
-            if replaced {
+        let inputs = task.declared.iter().filter_map(made);
+        if task.declared.len() > MAX_OWN_EDGES {
+            let pass = *shared_passes.entry(task.declared).or_insert(count);
+            if pass == count {
+                count += 1;
+                for first in inputs.clone() {
+                    add_edge(first, pass, OrderingReason::Must);
+                }
+            }
+            add_edge(pass, make, OrderingReason::Must);
+        } else {
+            for first in inputs.clone() {
+                add_edge(first, make, OrderingReason::Must);
+            }
+        }
+        if replaced {
+            for first in inputs {
                 add_edge(first, end, OrderingReason::Care);
             }
         }
@@ -370,7 +391,7 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             }
         }
     }
-    edges
+    (edges, count)
 }
 
 /// Returns the predecessors and the successors of each step.

@@ -115,6 +115,38 @@ fn recorded_graph(tasks: &[Task<'_>], estate: &Graph) -> Graph {
 }
 
 #[test]
+fn readers_of_the_same_many_nodes_wait_for_one_step() {
+    let numbered = |name| Vec::from_iter((0..50).map(|it| address(&format!("{name}[{it}]"))));
+    let (readers, servers) = (numbered("reader"), numbered("server"));
+    let readers_first = readers.iter().map(|it| (it, &servers[..]));
+    let lists = Vec::from_iter(readers_first.chain(servers.iter().map(|it| (it, &[][..]))));
+
+    let estate = Graph::new(lists.iter().map(|(it, used)| ((*it).clone(), *used)));
+    let tasks = Vec::from_iter(lists.iter().map(|(address, declared)| Task {
+        address,
+        step_kind: StepKind::Made,
+        declared,
+        recorded: &[],
+        will_use: &[],
+        indirect: &[],
+        deposed: &[],
+        awaited: &[],
+        successor: None,
+    }));
+    let order = apply_order(&tasks, &estate, &Graph::default()).unwrap();
+
+    let waits = (0..order.steps.len()).map(|step| order.before[step].len());
+    assert_eq!(waits.sum::<usize>(), readers.len() + servers.len());
+
+    let is_reader = |step| match step {
+        Step::Make(task) => Some(task < readers.len()),
+        Step::End(_) | Step::Pass => None,
+    };
+    let made = Vec::from_iter(walk(&order).into_iter().filter_map(is_reader));
+    assert_eq!(made, [[false; 50], [true; 50]].concat());
+}
+
+#[test]
 fn objects_end_in_order_through_those_that_stay() {
     use StepKind::{Changed, Gone, Made, Renewed, Replaced};
     let role = address("role");

@@ -171,3 +171,27 @@ fn arguments_of_another_number_are_refused() {
         }
     }
 }
+
+#[test]
+fn durations_at_the_edges_of_the_syntax() {
+    for (text, expected) in [
+        ("+5s", Some(5_000_000_000)),
+        (".5s", Some(500_000_000)),
+        ("5.s", Some(5_000_000_000)),
+        ("1h1ns", Some(3_600_000_000_001)),
+        ("1.0000000000000000000000001s", Some(1_000_000_000)),
+        ("-9223372036854775808ns", Some(i64::MIN)),
+        ("9223372036854775808ns", None),
+        ("-0", Some(0)),
+        ("00", None),
+        (".s", None),
+        ("1", None),
+        ("1s1", None),
+        ("s", None),
+        ("--1s", None),
+        ("1\u{e9}", None),
+    ] {
+        let nanos = pravo_cue::builtin::parse_duration(text);
+        assert_eq!(nanos, expected, "{text}");
+    }
+}
