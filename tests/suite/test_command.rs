@@ -26,7 +26,7 @@ const OVERRIDE_B: &str = "override_resource { target = test_thing.b }";
 /// Returns a folder with one test file, in which a semicolon stands for the end of a line.
 fn folder(tests: &str) -> Estate {
     let estate = Estate::installed("");
-    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.remove_specification();
     estate
         .world
         .write("main.tf", [PROVIDER_BLOCKS, ROOT].concat());

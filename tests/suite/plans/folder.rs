@@ -14,7 +14,7 @@ pub(crate) fn empty_folder() -> Estate {
 
 /// Puts a Terraform folder without resources in place of the specification in CUE.
 pub(crate) fn as_folder(estate: Estate) -> Estate {
-    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.remove_specification();
     estate.world.write("provider.tf", PROVIDER_BLOCKS);
     estate.ends(0, "init");
     estate
@@ -174,7 +174,7 @@ fn a_redacted_plan_has_no_sensitive_key() {
 #[test]
 fn a_plugin_that_starts_during_the_load_is_used_and_ended() {
     let estate = Estate::installed("");
-    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.remove_specification();
     estate.world.write("provider.tf", PROVIDER_BLOCKS);
     write(&estate, r#"data "test_lookup" "a" { name = "a" }"#);
     estate.ends(0, "init");

@@ -282,8 +282,13 @@ fn the_file_tells_other_programs_what_it_expects_and_what_is_applied() {
     assert_eq!(file["files"]["main.cue"], hash);
     assert_eq!(file["expects"]["b"]["revision"], 0);
     assert_eq!(file["reads"]["a"]["revision"], 1);
-    assert_eq!(file["needs"]["c"], json!(["b"]));
     assert!(file.get("applied").is_none());
+
+    // The edges are internal in the file, and public in its document.
+    let shown = estate.json("show p");
+    let mut changes = shown["changes"].as_array().unwrap().iter();
+    let reader = changes.find(|it| it["addr"] == "c").unwrap();
+    assert_eq!(reader["dependencies"], json!(["b"]));
 
     estate.ends(0, "apply p -only b");
     let txn = &estate.record("b").unwrap()["txn"];

@@ -94,6 +94,16 @@ impl Estate {
         self
     }
 
+    /// Removes the specification in CUE with its lock file, to make room for a Terraform folder.
+    pub(crate) fn remove_specification(&self) {
+        fs::remove_file(self.world.dir.join("main.cue")).unwrap();
+
+        let lock_file = self.world.dir.join("pravo.lock.hcl");
+        if lock_file.exists() {
+            fs::remove_file(lock_file).unwrap();
+        }
+    }
+
     pub(crate) fn declare(&self, resources: &str) {
         self.declare_in(".", resources);
     }
