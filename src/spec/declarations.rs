@@ -27,8 +27,9 @@ pub struct Declarations {
     /// The resources and data sources.
     #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
     pub nodes: Vec<Arc<NodeDecl>>,
-    /// For each node, the indexes of its dependencies, sorted by their addresses.
-    pub dependencies: Vec<Vec<u32>>,
+    /// For each node, the indexes of its dependencies, sorted by their addresses. Nodes may share
+    /// a list.
+    pub dependencies: Vec<Arc<[u32]>>,
     /// The ephemeral values.
     pub ephemerals: Vec<EphemeralDecl>,
     /// The readers of the ephemeral values.

@@ -88,8 +88,11 @@ impl EvalState {
         self.nodes[index].as_recorded = recorded.is_some() && recorded == hash.as_ref();
         let import = self.import(index)?;
         let provider = self.provider(&node.decl.resource_type.provider_key)?;
-        let waits_for = self.pending_upstream(index);
         let record = self.record(index);
+        let waits_for = match (record, &hash) {
+            (Some(_), None) => self.pending_upstream(index),
+            _ => Vec::new(),
+        };
         let declared = DeclaredNode {
             triggers: Some(&triggers),
             ..declared_node(&graph, index, record, hash.as_deref(), &waits_for)

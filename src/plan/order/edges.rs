@@ -56,8 +56,22 @@ impl Edges {
 
     /// Returns the edges reversed.
     pub(super) fn reversed(&self) -> Self {
-        let back = |from: usize| self[from].iter().map(move |to| (*to, from));
-        Self::of(self.len(), (0..self.len()).flat_map(back))
+        // The nodes that share a list are reversed together, so no list of all edges is needed.
+        let mut runs = Vec::new();
+        let mut start = 0;
+        for run in self.ranges.chunk_by(PartialEq::eq) {
+            runs.push(start..start + run.len());
+            start += run.len();
+        }
+
+        let back = |run: usize| self[runs[run].start].iter().map(move |to| (*to, run));
+        let runs_by_node = Self::of(self.len(), (0..runs.len()).flat_map(back));
+
+        let mut reversed = Self::default();
+        for node in 0..self.len() {
+            reversed.push(runs_by_node[node].iter().flat_map(|it| runs[*it].clone()));
+        }
+        reversed
     }
 }
 

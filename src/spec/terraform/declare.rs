@@ -182,17 +182,17 @@ impl Numbered {
     }
 
     /// Returns the dependencies of each node. Many have the same, which are sorted only once.
-    fn dependencies(&self) -> Vec<Vec<u32>> {
-        let mut lists = FxHashMap::<_, Vec<u32>>::default();
+    fn dependencies(&self) -> Vec<Arc<[u32]>> {
+        let mut lists = FxHashMap::<_, Arc<[u32]>>::default();
         let of_node = |node: &Node| {
             let list = lists
-                .entry(node.edges.nodes.clone())
+                .entry(Arc::clone(&node.edges.nodes))
                 .or_insert_with_key(|nodes| {
                     self.sorted(nodes)
                         .map(|it| self.indexes[it] as u32)
                         .collect()
                 });
-            list.clone()
+            Arc::clone(list)
         };
         self.recorded().map(of_node).collect()
     }

@@ -30,10 +30,10 @@ use targets::{Target, Targets};
 /// The dependencies of a node, a provider or an output.
 #[derive(Clone, Debug, Default)]
 pub struct Edges {
-    /// The nodes that it depends on, sorted.
-    pub nodes: Vec<usize>,
+    /// The nodes that it depends on, sorted. Nodes that read the same share this list.
+    pub nodes: Arc<[usize]>,
     /// Those of them that its values may come from, sorted. `None` stands for all.
-    pub read: Option<Vec<usize>>,
+    pub read: Option<Arc<[usize]>>,
     /// The groups that it comes after, sorted. Only the records of a folder have any.
     pub groups: Vec<Address>,
     /// The undecided blocks that it depends on, by their indexes in [`Evaluation::undecided`],
@@ -53,6 +53,8 @@ pub(super) struct Found {
     of_modules: Memo<usize, Targets>,
     /// The targets that take the place of a block where it has no instances.
     of_empty: Memo<Part, Targets>,
+    /// The edges of the nodes that read the same, as the instances of a block often do.
+    edges: Memo<Reads, Edges>,
 }
 
 struct Memo<K, V>(RefCell<FxHashMap<K, V>>);
@@ -75,6 +77,19 @@ impl<K: Eq + Hash, V: Clone> Memo<K, V> {
     }
 }
 
+/// All that decides the edges of a node.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Reads {
+    targets: Targets,
+    /// The nodes that its values come from, or `None` if the trace can't tell.
+    origins: Option<Vec<usize>>,
+    /// True if the objects of nodes decide which instances its block or its modules have.
+    has_computed_keys: bool,
+    /// The instances of its own block that its provisioners read.
+    siblings: Vec<usize>,
+    may_group: bool,
+}
+
 /// The nodes that some values come from.
 #[derive(Default)]
 struct Origins {
@@ -88,11 +103,23 @@ struct Origins {
 impl Evaluation {
     /// Returns the edges of a node. A trace must be running.
     pub(super) fn edges_of_node(&self, node: usize) -> Edges {
-        // An error that remains with known values is reported when the node is planned.
-        let mut origins = self.origins(node).ok().flatten().unwrap_or_default();
-        origins.nodes.extend(self.siblings_in_commands(node));
-        let may_group = self.resource_of(node).category.has_record();
-        self.edges(&self.targets_of_node(node), &origins, may_group)
+        let mut owners = self.tree.owners(node);
+        let reads = Reads {
+            // An error that remains with known values is reported when the node is planned.
+            origins: self.origins(node).ok().flatten(),
+            has_computed_keys: owners.any(|it| self.has_computed_keys(it.instance, it.item)),
+            siblings: self.siblings_in_commands(node),
+            targets: self.targets_of_node(node),
+            may_group: self.resource_of(node).category.has_record(),
+        };
+
+        self.found.edges.get(reads.clone(), || {
+            let is_complete = reads.origins.is_some() && !reads.has_computed_keys;
+            let mut origins = self.origins_in(reads.origins.unwrap_or_default());
+            origins.is_complete = is_complete;
+            origins.nodes.extend(reads.siblings);
+            self.edges(&reads.targets, &origins, reads.may_group)
+        })
     }
 
     /// Returns the edges of `count`, `for_each` or `enabled`.
@@ -124,6 +151,7 @@ impl Evaluation {
 
     fn edges(&self, targets: &[Target], origins: &Origins, may_group: bool) -> Edges {
         let mut edges = Edges::default();
+        let mut nodes = Vec::new();
         let mut read = Vec::from_iter(origins.nodes.iter().copied());
 
         let mut open = targets.to_vec();
@@ -150,16 +178,16 @@ impl Evaluation {
             match members.group(target.need).filter(|_| may_group) {
                 _ if may_be_read => read.extend(&members.nodes),
                 Some(group) => edges.groups.push(group.clone()),
-                None => edges.nodes.extend(&members.nodes),
+                None => nodes.extend(&members.nodes),
             }
         }
 
         let read = sorted(read);
-        edges.nodes.extend(&read);
-        let nodes = sorted(edges.nodes);
+        nodes.extend(&read);
+        let nodes = sorted(nodes);
         Edges {
-            read: (read.len() < nodes.len()).then_some(read),
-            nodes,
+            read: (read.len() < nodes.len()).then(|| read.into()),
+            nodes: nodes.into(),
             groups: sorted(edges.groups),
             undecided: sorted(edges.undecided),
             inputs: edges.inputs,
@@ -197,7 +225,7 @@ impl Evaluation {
     }
 
     /// Returns the origins of the values of a node, if the trace can tell.
-    fn origins(&self, node: usize) -> Result<Option<Origins>> {
+    fn origins(&self, node: usize) -> Result<Option<Vec<usize>>> {
         let resource = self.resource_of(node);
         let frame = Frame::of_node(self, node);
         let mut evaluator = Evaluator::new(Some(&frame));
@@ -217,12 +245,7 @@ impl Evaluation {
             return Ok(None);
         };
         nodes.retain(|origin| *origin != node);
-
-        let mut owners = self.tree.owners(node);
-        Ok(Some(Origins {
-            is_complete: !owners.any(|it| self.has_computed_keys(it.instance, it.item)),
-            ..self.origins_in(nodes)
-        }))
+        Ok(Some(nodes))
     }
 
     /// Returns the other instances of its own block that the provisioners of a node read. The graph

@@ -151,7 +151,7 @@ impl Evaluation {
         errors: &mut Errors,
     ) -> Expansion {
         let edges = self.edges_of_keys(instance, item);
-        let mut waits_for = edges.nodes.clone();
+        let mut waits_for = edges.nodes.to_vec();
         waits_for.retain(|node| self.resource_of(*node).category.has_record());
         waits_for.extend(
             edges
@@ -162,7 +162,7 @@ impl Evaluation {
         waits_for.sort_unstable();
         waits_for.dedup();
 
-        let mut awaited_states = edges.nodes.clone();
+        let mut awaited_states = edges.nodes.to_vec();
         awaited_states.retain(|node| self.has_unknown_outputs(*node));
         for block in &edges.undecided {
             awaited_states.extend(&self.tree.undecided[*block].awaited_states);

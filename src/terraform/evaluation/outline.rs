@@ -160,7 +160,7 @@ impl Evaluation {
                 _ => continue,
             };
 
-            let mut ephemerals = self.edges_of(instance, block).nodes;
+            let mut ephemerals = self.edges_of(instance, block).nodes.to_vec();
             ephemerals.retain(|node| self.resource_of(*node).category == Category::Ephemeral);
             self.tree.undecided[index].ephemerals = ephemerals;
             self.tree.undecided[index].triggers = triggers;

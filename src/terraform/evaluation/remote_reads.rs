@@ -61,7 +61,7 @@ impl Evaluation {
             Some(self.remote_block(node, names.get(&block)?))
         };
         let nodes = self.edges_to_all(instance, &reach).nodes;
-        nodes.into_iter().filter_map(describe).collect()
+        nodes.iter().copied().filter_map(describe).collect()
     }
 
     /// Returns the outputs that an item reads through no resource, by their blocks.

@@ -46,7 +46,7 @@ fn two_chained_loops_have_one_edge_for_each_key() {
         let nodes = outline(1000, more, &format!("name = {value}")).nodes;
         assert_eq!(nodes.len(), 2000);
         for (index, reader) in nodes[1000..].iter().enumerate() {
-            assert_eq!(reader.edges.nodes, [index], "{value}");
+            assert_eq!(*reader.edges.nodes, [index], "{value}");
         }
     }
 }
@@ -117,7 +117,7 @@ fn an_argument_reaches_into_another_call_of_the_same_module() {
 
     let host = Memory::new(&[("main.tf", root), ("m/main.tf", module)]);
     let nodes = host.load().unwrap().declare().unwrap().nodes;
-    assert_eq!(nodes[1].edges.nodes, [0]);
+    assert_eq!(*nodes[1].edges.nodes, [0]);
 }
 
 const NETWORK: &str = r#"
