@@ -13,7 +13,7 @@ mod packages;
 mod registry;
 
 pub use crate::data::json_reader::{JsonError, is_json, read_json, read_json_stream};
-pub use crate::data::json_writer::{JsonStyle, compact_json, indent_json, write_json};
+pub use crate::data::json_writer::{JsonStyle, write_json};
 use crate::eval::kind;
 pub use crate::eval::kind::Kind;
 pub use call::Call;
@@ -35,6 +35,6 @@ pub fn path_matches(pattern: &str, name: &str) -> Result<bool, &'static str> {
 }
 pub use crate::text::duration::parse_duration;
 pub use crate::text::percent::query_escape;
-pub use crate::text::quote::{Keep, quote_bytes_go, quote_go, quote_with, rune_with_number};
+pub use crate::text::quote::{Keep, quote_go};
 pub use crate::text::{base64_text, unicode};
 pub use registry::{Function, Member, Package, by_short_name, package};

@@ -192,9 +192,4 @@ impl Evaluator {
     pub fn reference(&self, r: RefId) -> Option<RefNode> {
         r.is_some().then(|| self.frames[r])
     }
-
-    /// Returns the size of the vertex table, which is a measure of the work done.
-    pub fn vertex_count(&self) -> usize {
-        self.vertices.len()
-    }
 }

@@ -50,7 +50,7 @@ impl Number {
     }
 
     /// Returns a number of kind int from a decimal that is already known to be integral.
-    pub fn from_int_decimal(value: Decimal) -> Self {
+    pub(crate) fn from_int_decimal(value: Decimal) -> Self {
         Self {
             kind: NumberKind::Int,
             value,

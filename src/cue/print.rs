@@ -15,7 +15,7 @@ mod yaml_scalar;
 pub use crate::data::json_writer::{JsonStyle, write_json};
 pub use data::{DataError, DataStyle, NotData, to_data};
 pub use order::Around;
-pub use printer::{Profile, print_open, print_value, value_tree};
+pub use printer::{Profile, print_open, print_value};
 pub use report::{
     BriefBlock, Explained, Reason, Report, ReportStyle, brief_blocks, position_file, position_text,
     sort_reports, write_brief, write_reports,

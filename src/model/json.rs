@@ -138,13 +138,17 @@ impl fmt::Display for Problem {
 
 impl std::error::Error for Error {}
 
+/// Returns a JSON file without the byte order mark that an editor may have given it.
+pub fn without_mark(bytes: &[u8]) -> &[u8] {
+    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
+}
+
 /// Parses a stored object, ignoring a byte order mark.
 ///
 /// # Errors
 /// Returns the rest of a sentence that begins with the object's name. It quotes no value.
 pub fn parse<'a, T: serde::Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    from_slice(bytes).map_err(|error| {
+    from_slice(without_mark(bytes)).map_err(|error| {
         format!(
             "is damaged at line {}, column {}",
             error.line(),

@@ -205,7 +205,7 @@ impl SavedPlanData {
     /// Returns the rest of a sentence that begins with the file's name. It quotes nothing from the
     /// file, which may hold secrets.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+        let bytes = pravo_model::json::without_mark(bytes);
         let format = check_format(bytes)?;
         let file: Content =
             pravo_model::json::from_slice(bytes).map_err(|error| damaged(&error))?;

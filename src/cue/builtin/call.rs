@@ -71,7 +71,7 @@ impl Call<'_> {
     }
 
     /// Validates an argument, and returns it as data.
-    pub fn valid_data(&mut self, i: usize, purpose: Purpose) -> Converted<Data> {
+    pub(crate) fn valid_data(&mut self, i: usize, purpose: Purpose) -> Converted<Data> {
         let handle = self.concrete(i)?;
         self.host.validate(handle)?;
         self.host.data(handle, purpose)
@@ -181,7 +181,7 @@ impl Call<'_> {
     }
 
     /// Returns an argument as an integer of any size.
-    pub fn bigint(&mut self, i: usize) -> Converted<BigInt> {
+    pub(crate) fn bigint(&mut self, i: usize) -> Converted<BigInt> {
         match self.scalar(i) {
             Some(Scalar::Number(number)) if number.is_int() => number
                 .value

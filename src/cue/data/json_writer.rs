@@ -155,13 +155,13 @@ fn pieces(mut text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns a valid JSON text without white space between tokens.
-pub fn compact_json(text: &str) -> String {
+pub(crate) fn compact_json(text: &str) -> String {
     pieces(text).collect()
 }
 
 /// Returns a valid JSON text with one token per line, each line but the first starting with
 /// `prefix`. White space at the end is kept.
-pub fn indent_json(text: &str, prefix: &str, indent: &str) -> String {
+pub(crate) fn indent_json(text: &str, prefix: &str, indent: &str) -> String {
     let mut out = String::new();
     let mut depth = 0usize;
     let mut previous = "";

@@ -114,7 +114,7 @@ impl Decimal {
     }
 
     /// Returns the quotient without trailing zeros. If they were its whole fraction, one stays.
-    pub fn quo_reduced(&self, other: &Self) -> Result<Self> {
+    pub(crate) fn quo_reduced(&self, other: &Self) -> Result<Self> {
         let full = self.quo(other)?;
         let short = full.clone().reduced();
         if full.exponent >= 0 || short.exponent < 0 {

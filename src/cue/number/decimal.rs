@@ -65,12 +65,12 @@ impl Decimal {
     }
 
     /// Converts an integer.
-    pub fn from_u64(value: u64) -> Self {
+    pub(crate) fn from_u64(value: u64) -> Self {
         Self::new(false, Coefficient::Small(value), 0)
     }
 
     /// Converts an integer of any size.
-    pub fn from_bigint(value: &BigInt) -> Self {
+    pub(crate) fn from_bigint(value: &BigInt) -> Self {
         Self::new(
             value.sign() == Sign::Minus,
             Coefficient::from_big(value.magnitude().clone()),
@@ -115,11 +115,6 @@ impl Decimal {
     /// Returns the power of ten of the last digit.
     pub fn exponent(&self) -> i32 {
         self.exponent
-    }
-
-    /// Returns the digits without sign.
-    pub fn coefficient(&self) -> &Coefficient {
-        &self.coefficient
     }
 
     /// Returns the number of digits of the coefficient.

@@ -133,7 +133,7 @@ impl Decimal {
     }
 
     /// Returns the logarithm to the base of two: a quotient, without trailing zeros.
-    pub fn log2(&self) -> Result<Self> {
+    pub(crate) fn log2(&self) -> Result<Self> {
         let two = int(2).ln()?;
         self.ln()?.quo_reduced(&two)
     }
@@ -184,7 +184,7 @@ impl Decimal {
     }
 
     /// Returns the cube root.
-    pub fn cbrt(&self) -> Result<Self> {
+    pub(crate) fn cbrt(&self) -> Result<Self> {
         if self.form != Form::Finite {
             return Ok(self.clone());
         }

@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 
 impl Decimal {
     /// Returns true if the value has no fraction (`1.0` and `1e3` have none).
-    pub fn is_integral(&self) -> bool {
+    pub(crate) fn is_integral(&self) -> bool {
         if !self.is_finite() {
             return false;
         }
@@ -43,7 +43,7 @@ impl Decimal {
 
     /// Rounded half away from zero to an integer with exponent 0. `None` for special forms and for
     /// exponents beyond the limits.
-    pub fn to_integral(&self) -> Option<Self> {
+    pub(crate) fn to_integral(&self) -> Option<Self> {
         if !self.is_finite() || i64::from(self.exponent).abs() > EXPONENT_LIMIT {
             return None;
         }

@@ -216,7 +216,7 @@ fn begin_at_once(tree: &mut Tree, x: ExprId) {
 ///
 /// # Errors
 /// Fails if the value has too many parts.
-pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree, ErrId> {
+pub(crate) fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree, ErrId> {
     file(ev, v, profile, true)
 }
 

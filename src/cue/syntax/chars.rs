@@ -14,7 +14,7 @@ pub(crate) const CONTROL_ESCAPES: [(char, char); 7] = [
 ];
 
 /// Returns true for a letter of an identifier, which is Unicode category L.
-pub fn is_letter(c: char) -> bool {
+pub(crate) fn is_letter(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_alphabetic();
     }
@@ -29,7 +29,7 @@ pub fn is_letter(c: char) -> bool {
 }
 
 /// Returns true for a digit of an identifier, which is Unicode category Nd.
-pub fn is_digit(c: char) -> bool {
+pub(crate) fn is_digit(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_digit();
     }
@@ -38,7 +38,7 @@ pub fn is_digit(c: char) -> bool {
 
 /// Returns true for a character that needs no escape: a letter, mark, number, punctuation, symbol
 /// or the ASCII space.
-pub fn is_print(c: char) -> bool {
+pub(crate) fn is_print(c: char) -> bool {
     if c.is_ascii() {
         return matches!(c, ' '..='~');
     }

@@ -127,7 +127,13 @@ impl DataBuilder {
     }
 
     /// Returns a number whose text goes into the tree as it is, whether or not CUE takes it.
-    pub fn raw_number(&mut self, kind: LitKind, text: &str, negative: bool, at: usize) -> ExprId {
+    pub(crate) fn raw_number(
+        &mut self,
+        kind: LitKind,
+        text: &str,
+        negative: bool,
+        at: usize,
+    ) -> ExprId {
         let x = self.literal(kind, text, at);
         if !negative {
             return x;

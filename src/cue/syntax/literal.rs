@@ -2,9 +2,8 @@
 
 mod quote;
 
-pub use quote::{
-    Form, is_identifier, push_quoted, quote_bytes, quote_label, quote_multi, quote_string,
-};
+pub(crate) use quote::quote_label;
+pub use quote::{Form, is_identifier, push_quoted, quote_bytes, quote_multi, quote_string};
 
 use super::chars::CONTROL_ESCAPES;
 
@@ -89,7 +88,7 @@ impl Quotes {
     }
 
     /// Returns true if the content is bytes.
-    pub fn is_bytes(&self) -> bool {
+    pub(crate) fn is_bytes(&self) -> bool {
         self.mark == b'\''
     }
 

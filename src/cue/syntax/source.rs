@@ -72,7 +72,7 @@ impl Pos {
     }
 
     /// Returns the same place with other white space before it.
-    pub fn with_rel(self, rel: Rel) -> Pos {
+    pub(crate) fn with_rel(self, rel: Rel) -> Pos {
         Pos(self.0 & !7 | rel as u32)
     }
 

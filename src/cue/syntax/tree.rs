@@ -194,7 +194,7 @@ impl Tree {
     }
 
     /// Returns the number of declarations; IDs count from zero.
-    pub fn decl_count(&self) -> usize {
+    pub(crate) fn decl_count(&self) -> usize {
         self.decl_nodes.len()
     }
 

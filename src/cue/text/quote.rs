@@ -22,7 +22,7 @@ pub fn quote_go(text: &str) -> String {
 }
 
 /// Returns the text between `quote` characters.
-pub fn quote_with(text: &str, quote: char, keep: Keep) -> String {
+pub(crate) fn quote_with(text: &str, quote: char, keep: Keep) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push(quote);
     for c in text.chars() {
@@ -33,7 +33,7 @@ pub fn quote_with(text: &str, quote: char, keep: Keep) -> String {
 }
 
 /// Bytes in double quotes; what is not UTF-8 as `\xNN`.
-pub fn quote_bytes_go(bytes: &[u8]) -> String {
+pub(crate) fn quote_bytes_go(bytes: &[u8]) -> String {
     let mut out = String::from('"');
     for chunk in bytes.utf8_chunks() {
         for c in chunk.valid().chars() {
@@ -68,7 +68,7 @@ fn push_escaped(out: &mut String, c: char, quote: char, keep: Keep) {
 
 /// Returns a character as messages name it: `U+007A 'z'`, without the glyph where it is not
 /// printable.
-pub fn rune_with_number(c: char) -> String {
+pub(crate) fn rune_with_number(c: char) -> String {
     let code = u32::from(c);
     if unicode::is_print(c) {
         format!("U+{code:04X} '{c}'")

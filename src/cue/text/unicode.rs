@@ -19,7 +19,7 @@ fn mapped(table: &[(u32, u32, u32, i32)], c: char) -> char {
 }
 
 /// Returns true if the character is printable or a space of the category Zs.
-pub fn is_graphic(c: char) -> bool {
+pub(crate) fn is_graphic(c: char) -> bool {
     is_print(c)
         || matches!(
             c,
@@ -28,7 +28,7 @@ pub fn is_graphic(c: char) -> bool {
 }
 
 /// Returns the simple upper-case mapping: one character to one.
-pub fn to_upper(c: char) -> char {
+pub(crate) fn to_upper(c: char) -> char {
     if c.is_ascii() {
         c.to_ascii_uppercase()
     } else {
@@ -37,7 +37,7 @@ pub fn to_upper(c: char) -> char {
 }
 
 /// Returns the simple lower-case mapping: one character to one.
-pub fn to_lower(c: char) -> char {
+pub(crate) fn to_lower(c: char) -> char {
     if c.is_ascii() {
         c.to_ascii_lowercase()
     } else {
@@ -46,7 +46,7 @@ pub fn to_lower(c: char) -> char {
 }
 
 /// Returns the simple title-case mapping: one character to one.
-pub fn to_title(c: char) -> char {
+pub(crate) fn to_title(c: char) -> char {
     if c.is_ascii() {
         c.to_ascii_uppercase()
     } else {

@@ -235,10 +235,7 @@ impl Storage {
     /// Decrypts a plan file or recovery file. An error continues a sentence that begins with the
     /// file's name.
     pub(crate) fn unsealed(&self, bytes: Vec<u8>) -> Result<Vec<u8>, String> {
-        let marked = bytes
-            .strip_prefix("\u{feff}".as_bytes())
-            .unwrap_or(&bytes)
-            .trim_ascii_start();
+        let marked = pravo_model::json::without_mark(&bytes).trim_ascii_start();
         if !file::is_sealed(marked) {
             return Ok(bytes);
         }

@@ -18,8 +18,8 @@ impl<'a> Fields<'a> {
     /// # Errors
     /// Fails if the bytes are not UTF-8, not JSON, not an object, or nested too deeply.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, String> {
-        let text = std::str::from_utf8(bytes).map_err(|_| "is not UTF-8".to_owned())?;
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let text =
+            str::from_utf8(super::without_mark(bytes)).map_err(|_| "is not UTF-8".to_owned())?;
         if text.trim().is_empty() {
             return Err("is empty".to_owned());
         }

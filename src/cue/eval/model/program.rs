@@ -404,23 +404,23 @@ impl Program {
     }
 
     /// Returns the syntax a declaration was made from.
-    pub fn decl_origin(&self, d: DId) -> Option<(&Source, tree::DeclId)> {
+    pub(crate) fn decl_origin(&self, d: DId) -> Option<(&Source, tree::DeclId)> {
         let (tree, node) = self.decl_origin.get(d.i())?;
         Some((self.trees.get(tree as usize)?, tree::DeclId(node)))
     }
 
     /// Returns a struct literal.
-    pub fn struct_lit(&self, s: SId) -> StructLit {
+    pub(crate) fn struct_lit(&self, s: SId) -> StructLit {
         self.structs[s.i()]
     }
 
     /// Returns the members of a struct literal in order.
-    pub fn struct_decls(&self, s: SId) -> &[DId] {
+    pub(crate) fn struct_decls(&self, s: SId) -> &[DId] {
         &self.decl_lists[self.structs[s.i()].decls.range()]
     }
 
     /// Returns the literal that a declaration is a member of.
-    pub fn decl_struct(&self, d: DId) -> SId {
+    pub(crate) fn decl_struct(&self, d: DId) -> SId {
         self.decl_struct[d.i()]
     }
 
@@ -460,12 +460,12 @@ impl Program {
     }
 
     /// Returns the disjuncts of a disjunction, each with true if it is marked as a default.
-    pub fn disjunct_list(&self, run: Run) -> &[(XId, bool)] {
+    pub(crate) fn disjunct_list(&self, run: Run) -> &[(XId, bool)] {
         &self.disjuncts[run.range()]
     }
 
     /// Returns the value of a declaration, or 0 if it has none.
-    pub fn decl_value(&self, d: DId) -> XId {
+    pub(crate) fn decl_value(&self, d: DId) -> XId {
         match self.decls[d.i()] {
             Decl::Field { value, .. }
             | Decl::Let { value, .. }

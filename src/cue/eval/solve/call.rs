@@ -55,12 +55,12 @@ impl Call<'_> {
     }
 
     /// Returns an incomplete error as the result of the function.
-    pub fn not_yet(&mut self, template: &'static str, args: Vec<Arg>) -> R<Val> {
+    pub(crate) fn not_yet(&mut self, template: &'static str, args: Vec<Arg>) -> R<Val> {
         Ok(self.ctx.err_val(Code::Incomplete, template, args))
     }
 
     /// Returns an error with this text as the result of the function.
-    pub fn fail_text(&mut self, text: &str) -> R<Val> {
+    pub(crate) fn fail_text(&mut self, text: &str) -> R<Val> {
         self.fail("{}", args![text])
     }
 }

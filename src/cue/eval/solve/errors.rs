@@ -57,7 +57,12 @@ impl Evaluator {
     }
 
     /// Creates a message with a position.
-    pub fn message_at(&mut self, pos: Pos, template: &'static str, mut args: Vec<Arg>) -> MsgId {
+    pub(crate) fn message_at(
+        &mut self,
+        pos: Pos,
+        template: &'static str,
+        mut args: Vec<Arg>,
+    ) -> MsgId {
         let mut more = Vec::new();
         for arg in &args {
             if let Arg::Val(value) = arg {
@@ -101,7 +106,7 @@ impl Evaluator {
     }
 
     /// Creates an error with a position, without recording it.
-    pub fn errf_at(
+    pub(crate) fn errf_at(
         &mut self,
         code: Code,
         pos: Pos,
@@ -113,12 +118,12 @@ impl Evaluator {
     }
 
     /// Creates a fatal error at the current position, without recording it.
-    pub fn errf(&mut self, template: &'static str, args: Vec<Arg>) -> ErrId {
+    pub(crate) fn errf(&mut self, template: &'static str, args: Vec<Arg>) -> ErrId {
         self.errf_at(Code::Eval, self.reg.src, template, args)
     }
 
     /// Creates an error as a value.
-    pub fn err_val(&mut self, code: Code, template: &'static str, args: Vec<Arg>) -> Val {
+    pub(crate) fn err_val(&mut self, code: Code, template: &'static str, args: Vec<Arg>) -> Val {
         Val::error(self.errf_at(code, self.reg.src, template, args))
     }
 

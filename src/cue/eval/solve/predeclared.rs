@@ -205,7 +205,7 @@ impl Evaluator {
     }
 
     /// Returns the name of the predeclared range that a conjunction is, if it is one.
-    pub fn range_name(&self, parts: &[Val]) -> Option<&'static str> {
+    pub(crate) fn range_name(&self, parts: &[Val]) -> Option<&'static str> {
         let is_present = |term| parts.iter().any(|part| self.is_range_term(*part, term));
         let (name, _) = RANGE_TERMS
             .iter()

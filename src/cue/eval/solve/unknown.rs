@@ -105,7 +105,7 @@ impl Evaluator {
 
     /// Returns true after [`Evaluator::expect_answers`].
     #[inline]
-    pub fn expects_answers(&self) -> bool {
+    pub(crate) fn expects_answers(&self) -> bool {
         self.unknowns.is_some()
     }
 

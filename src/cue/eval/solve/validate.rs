@@ -98,7 +98,7 @@ impl Evaluator {
     }
 
     /// Returns the default of a value if it has exactly one, and otherwise the vertex itself.
-    pub fn default_vertex(&mut self, v: VId) -> VId {
+    pub(crate) fn default_vertex(&mut self, v: VId) -> VId {
         let chosen = self.chosen(v);
         let base = self.base(chosen);
         let default = self.view().plain_default(base);

@@ -93,7 +93,7 @@ impl Evaluator {
     }
 
     /// Returns true if a list may have more elements.
-    pub fn is_open_list(&self, v: VId) -> bool {
+    pub(crate) fn is_open_list(&self, v: VId) -> bool {
         self.vertices[self.deref(v)].base.data == Data::List(true)
     }
 
@@ -171,7 +171,7 @@ impl Evaluator {
     }
 
     /// Returns the attributes of one declaration of a field.
-    pub fn decl_attributes(&self, d: DId) -> Vec<Attribute> {
+    pub(crate) fn decl_attributes(&self, d: DId) -> Vec<Attribute> {
         let Some((source, node)) = self.program.decl_origin(d) else {
             return Vec::new();
         };

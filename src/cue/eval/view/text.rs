@@ -50,12 +50,12 @@ impl Evaluator {
     }
 
     /// Returns an expression in the compact form of messages.
-    pub fn compact_expr(&self, x: XId) -> String {
+    pub(crate) fn compact_expr(&self, x: XId) -> String {
         Line::write(self, |line| line.expr(x))
     }
 
     /// Returns the text of a message without path, positions and cause.
-    pub fn message_text(&self, m: MsgId) -> String {
+    pub(crate) fn message_text(&self, m: MsgId) -> String {
         Line::write(self, |line| line.message(m))
     }
 
@@ -77,7 +77,7 @@ impl Evaluator {
     }
 
     /// Returns the labels of a path as messages show them. A very long path is cut in the middle.
-    pub fn path_texts(&self, path: &[Label]) -> Vec<String> {
+    pub(crate) fn path_texts(&self, path: &[Label]) -> Vec<String> {
         if path.len() <= LONG_PATH {
             return path.iter().map(|label| self.label_text(*label)).collect();
         }

@@ -52,7 +52,7 @@ impl Evaluator {
     }
 
     /// Returns a bytes value at the current position.
-    pub fn new_bytes(&mut self, b: Vec<u8>) -> Val {
+    pub(crate) fn new_bytes(&mut self, b: Vec<u8>) -> Val {
         let pos = self.reg.src;
         self.bytes_at(b, pos)
     }
@@ -65,7 +65,7 @@ impl Evaluator {
     }
 
     /// Returns a bool value at the current position.
-    pub fn new_bool(&mut self, b: bool) -> Val {
+    pub(crate) fn new_bool(&mut self, b: bool) -> Val {
         Val::new(Data::Bool(b), self.reg.src)
     }
 

@@ -167,7 +167,7 @@ pub fn is_identifier(text: &str) -> bool {
 }
 
 /// Returns a regular label, which is quoted unless an identifier would mean the same.
-pub fn quote_label(text: &str) -> String {
+pub(crate) fn quote_label(text: &str) -> String {
     let bare = !text.is_empty() && !text.starts_with(['#', '_']) && is_identifier(text);
     if bare {
         text.to_owned()

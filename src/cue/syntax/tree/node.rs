@@ -449,7 +449,7 @@ pub enum Touches {
 
 impl CommentGroup {
     /// Returns true for a doc comment.
-    pub fn is_doc(&self) -> bool {
+    pub(crate) fn is_doc(&self) -> bool {
         self.touches == Touches::Next
     }
 
