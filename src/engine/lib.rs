@@ -82,7 +82,7 @@ pub use pravo_spec::terraform::seconds_in_go;
 pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
 pub use providers::serve_bundled_provider;
-pub use saved::{ApplyOptions, PlanRef, SavedPlan};
+pub use saved::{ApplyOptions, FileStatus, PlanRef, SavedPlan};
 pub use state::{Resource, State};
 pub use validate::{Declared, ValidateOptions, Validation};
 pub use why::Explanation;

@@ -13,10 +13,12 @@ mod file;
 mod handle;
 mod limit;
 mod live;
+mod status;
 mod stored;
 mod take_over;
 
 pub use handle::{ApplyOptions, PlanRef, SavedPlan};
+pub use status::FileStatus;
 
 use crate::applied::{Applied, SavedProgress, waiting_sentence};
 use crate::context::Context;

@@ -189,6 +189,8 @@ pub struct TouchedNode {
     pub after_revision: u64,
     /// True if the outcome is unknown.
     pub unknown: bool,
+    /// For [`Action::MoveTo`], the address that the record came from, if that is noted.
+    pub moved_from: Option<Address>,
 }
 
 /// The key that signed a transaction in a sealed state.
@@ -431,6 +433,9 @@ impl Serialize for TouchedNode {
         if self.unknown {
             out.serialize_entry("unknown", &true)?;
         }
+        if let Some(address) = &self.moved_from {
+            out.serialize_entry("moved_from", address)?;
+        }
         out.end()
     }
 }
@@ -444,12 +449,15 @@ impl TouchedNode {
             before_revision: before,
             after_revision: after,
             unknown: false,
+            moved_from: None,
         }
     }
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut fields = Fields::parse(text.as_bytes())?;
+        let moved_from = fields.optional::<String>("moved_from")?;
         Ok(Self {
+            moved_from: moved_from.as_deref().map(Address::parse).transpose()?,
             addr: Address::parse(&fields.take::<String>("addr")?)?,
             action: Action::of(&fields.take::<String>("action")?),
             before_revision: fields.optional("before_revision")?.unwrap_or_default(),

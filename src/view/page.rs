@@ -12,6 +12,7 @@ macro_rules! files {
 pub(crate) const FILES: &[(&str, &str)] = files![
     "api.js",
     "dom.js",
+    "focus.js",
     "format.js",
     "header.js",
     "icon.svg",

@@ -21,6 +21,8 @@ pub(crate) struct Snapshot {
     pub(crate) version: u64,
     /// The name of the root, for the heading.
     pub(crate) title: String,
+    /// The workspace that is shown, if the root is a Terraform folder.
+    pub(crate) workspace: Option<String>,
     /// Spells addresses in the language of the root.
     pub(crate) spelling: Arc<Spelling>,
     /// `None` if the state has never been opened.

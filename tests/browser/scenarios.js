@@ -6,43 +6,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
+import { SHOP, apply, declare, gate } from "./estates.js";
 import { box, draws, isAccessible, shows } from "./harness.js";
-
-const SHOP = `
-net: vpc:    D & {input: "10.0.0.0/16"}
-net: subnet: D & {input: net.vpc.id}
-db:  D & {input: {subnet: net.subnet.id, engine: "postgres"}}
-web: D & {input: db.id}
-dns: D & {input: "shop.example"}
-`;
-
-/**
- * @param {Root} root
- * @param {string} resources
- */
-function declare(root, resources) {
-  root.write("main.cue", `package shop
-import (
-  "pravo.dev/pravo"
-  "pravo.dev/providers/hashicorp/local"
-  "pravo.dev/providers/terraform.io/builtin/terraform"
-)
-$settings: pravo.#Settings
-$local: local.#Provider
-$terraform: terraform.#Provider
-let D = $terraform.#Resource.terraform_data
-${resources}`);
-}
-
-/**
- * @param {Root} root
- * @param {string} resources
- */
-function apply(root, resources) {
-  declare(root, resources);
-  root.run("ada", "init");
-  root.run("ada", "apply", "-auto-approve");
-}
 
 /** @param {Root} root */
 export async function search_leads_to_a_resource_and_its_neighbours(root) {
@@ -131,9 +96,7 @@ export async function an_apply_moves_on_the_page(root) {
   await shows(page, "#canvas", "The state has no resources yet.");
   declare(root, `
     first: D & {input: "x"}
-    gate: $local.#Data.local_command & {
-      command: "sh", arguments: ["-c", "for i in $(seq 900); do [ -e open ] && break; sleep 0.1; done", first.id]
-    }
+    ${gate("first.id")}
     last: D & {input: gate.stdout}
     wrong: $local.#Resource.local_file & {filename: "main.cue/file", content: "x"}`);
   const exit = once(root.start("apply", "-auto-approve", "-reason", "Open the shop"), "exit");

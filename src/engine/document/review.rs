@@ -41,6 +41,9 @@ pub struct Review {
     /// The differences between the plan and this checkout and state, or `None` if they are not
     /// known.
     pub differences: Option<Vec<String>>,
+    /// The variables or tags in which this command differs from the plan. An apply by ID uses those
+    /// of the plan, so a list does not compare such a plan with the checkout.
+    pub other_inputs: Vec<String>,
     pub(crate) approved: GrantedApprovals,
     pub(crate) summary: Summary,
     pub(crate) progress: PlanProgress,
@@ -85,6 +88,8 @@ struct Findings<'a> {
     approvals_missing: usize,
     refusals: &'a [String],
     differences: Option<&'a [String]>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    other_inputs: &'a [String],
     can_apply_here: Option<bool>,
 }
 
@@ -168,6 +173,7 @@ impl Review {
             approvals_missing: self.missing,
             refusals: &self.verdict.refusals,
             differences: self.differences.as_deref(),
+            other_inputs: &self.other_inputs,
             can_apply_here: self.fits(),
         }
     }

@@ -28,7 +28,15 @@ impl Checkout {
     /// # Errors
     /// Fails if the specification or a provider can't be read.
     pub(crate) fn load(context: &Context, records: &Records, destroy: bool) -> Result<Self, Error> {
-        let mut specification = load(context, destroy)?;
+        Self::of(context, load(context, destroy)?, records)
+    }
+
+    /// Like [`Checkout::load`], for a specification that is loaded already.
+    pub(crate) fn of(
+        context: &Context,
+        mut specification: CachedConfig,
+        records: &Records,
+    ) -> Result<Self, Error> {
         let (installed, _) = installer(context, &specification).installed(sources(
             context,
             &specification,

@@ -15,7 +15,7 @@ use pravo_model::meta::TfstateSync;
 use pravo_model::{Address, Record, Revision};
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{PendingTakeOver, Plan};
-use pravo_spec::Specified;
+use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,73 +25,95 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Fails before it writes anything if the configuration or the file is not that of the plan.
 pub(super) fn prepare(context: &Context, saved: &mut SavedPlanData) -> Result<(), Error> {
     let context = &context.as_planned(saved);
-    let Some((mut take_over, digest)) = due_take_over(context, saved) else {
+    let Some(due) = DueTakeOver::of(context, saved) else {
         return Ok(());
     };
-    let stale =
-        |reason: &str| Error::from(RunError::stale(true, &[reason], &context.command_hints()));
 
     let specification = super::load(context, saved)?;
-    let (settings, declared) = (specification.settings(), specification.declarations());
-    if declared.fingerprint() != saved.plan.header.fingerprint {
-        return Err(stale("the configuration changed since the plan was made"));
-    }
-    if settings
-        .backend
-        .as_ref()
-        .map(|it| it.place.digest())
-        .as_ref()
-        != Some(&take_over.place)
-    {
-        return Err(stale("the plan was made for another backend"));
-    }
+    let stale =
+        |reason: &str| Error::from(RunError::stale(true, &[reason], &context.command_hints()));
+    due.check_root(&saved.plan, &specification).map_err(stale)?;
 
-    let checked_sync = |state: &State| {
-        let sync = sync_of(state).cloned().unwrap_or_default();
-        if sync.imported_digest() == digest || sync.equal_digest() == Some(&digest) {
-            return Ok(sync);
-        }
-        Err(stale(
-            "Terraform's state file changed since the plan was made",
-        ))
-    };
-    checked_sync(
-        &context
-            .open_root(settings, StateAccess::Plan, Some(declared))?
-            .state,
-    )?;
+    let (settings, declared) = (specification.settings(), specification.declarations());
+    let opened = context.open_root(settings, StateAccess::Plan, Some(declared))?;
+    due.check_file(&opened.state).map_err(stale)?;
+    drop(opened);
 
     // Terraform may have written the file once more in between.
     let state = run::open_state(context, &specification, &Default::default())?.state;
-    let sync = checked_sync(&state)?;
-
-    let plan = &mut saved.plan;
-    exchange_revisions(plan, context.wait(state.records())?, &sync, &digest);
-    plan.seen.imported_tfstate = Some(sync.imported_digest().to_owned());
-    take_over.lineage = state.lineage().map(str::to_owned);
-    plan.take_over = Some(take_over);
-    Ok(())
+    due.check_file(&state).map_err(stale)?;
+    due.fit_to(context, &mut saved.plan, &state)
 }
 
-/// Returns the take-over that a plan needs here, with the digest of its file.
-fn due_take_over(context: &Context, saved: &SavedPlanData) -> Option<(PendingTakeOver, String)> {
-    let plan = (!saved.finished).then_some(&saved.plan)?;
-    if let Some(take_over) = plan.take_over.clone() {
-        let digest = plan.seen.imported_tfstate.clone();
-        return Some((take_over, digest.unwrap_or_default()));
+/// The take-over that a plan needs in this checkout.
+pub(super) struct DueTakeOver {
+    take_over: PendingTakeOver,
+    /// The digest of the file that the plan was made from.
+    digest: String,
+}
+
+impl DueTakeOver {
+    /// Returns `None` if the plan needs none.
+    pub(super) fn of(context: &Context, saved: &SavedPlanData) -> Option<Self> {
+        let plan = (!saved.finished).then_some(&saved.plan)?;
+        if let Some(take_over) = plan.take_over.clone() {
+            let digest = plan.seen.imported_tfstate.clone().unwrap_or_default();
+            return Some(Self { take_over, digest });
+        }
+
+        // The usual checks of the plan report whatever fails here.
+        let file = plan.equal_tfstate.clone()?;
+        let location = context.settings().ok()?.state;
+        let state = context.storage.peek(&location).ok()?;
+        let due = Self {
+            take_over: PendingTakeOver {
+                place: file.place,
+                lineage: None,
+            },
+            digest: file.digest,
+        };
+        state
+            .is_none_or(|it| it.lineage() != Some(&plan.header.lineage))
+            .then_some(due)
     }
 
-    // The usual checks of the plan report whatever fails here.
-    let file = plan.equal_tfstate.clone()?;
-    let location = context.settings().ok()?.state;
-    let state = context.storage.peek(&location).ok()?;
-    let take_over = PendingTakeOver {
-        place: file.place,
-        lineage: None,
-    };
-    state
-        .is_none_or(|it| it.lineage() != Some(&plan.header.lineage))
-        .then_some((take_over, file.digest))
+    /// Fails with the reason if the configuration or the backend is not that of the plan.
+    pub(super) fn check_root(&self, plan: &Plan, specification: &CachedConfig) -> Result<(), &str> {
+        if specification.declarations().fingerprint() != plan.header.fingerprint {
+            return Err("the configuration changed since the plan was made");
+        }
+
+        let backend = specification.settings().backend.as_ref();
+        if backend.is_none_or(|it| it.place.digest() != self.take_over.place) {
+            return Err("the plan was made for another backend");
+        }
+        Ok(())
+    }
+
+    /// Fails with the reason if a state does not hold the file of the plan.
+    pub(super) fn check_file(&self, state: &State) -> Result<(), &str> {
+        let sync = sync_of(state).cloned().unwrap_or_default();
+        if sync.imported_digest() == self.digest || sync.equal_digest() == Some(&self.digest) {
+            return Ok(());
+        }
+        Err("Terraform's state file changed since the plan was made")
+    }
+
+    /// Lets the plan expect the revisions of a state that holds its file.
+    pub(super) fn fit_to(
+        mut self,
+        context: &Context,
+        plan: &mut Plan,
+        state: &State,
+    ) -> Result<(), Error> {
+        let sync = sync_of(state).cloned().unwrap_or_default();
+        exchange_revisions(plan, context.wait(state.records())?, &sync, &self.digest);
+        plan.seen.imported_tfstate = Some(sync.imported_digest().to_owned());
+
+        self.take_over.lineage = state.lineage().map(str::to_owned);
+        plan.take_over = Some(self.take_over);
+        Ok(())
+    }
 }
 
 /// Lets a plan expect the stored revision of each record that is still as in the file.

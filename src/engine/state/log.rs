@@ -1,5 +1,6 @@
 //! Reads the log of transactions.
 
+mod history;
 mod transaction;
 
 pub use transaction::{Caller, LoggedChange, Transaction, TransactionStatus};

@@ -96,6 +96,7 @@ impl StoredPlans {
             verdict: Verdict::default(),
             missing: 0,
             differences: None,
+            other_inputs: Vec::new(),
             approved: summary.approved(&approvals, self.store.unknown_author(&summary)),
             progress: stored.progress,
             records: stored.findings,
@@ -117,12 +118,14 @@ impl StoredPlans {
         };
         let saved = store.read(context, &review.summary, &review.progress)?;
         reviewer.complete(review, &saved.rest().plan);
-        if let Some(checkout) = &reviewer.checkout {
-            let differences = review.differences.get_or_insert_default();
-            differences.extend(checkout.other_values(&saved.inputs));
-        }
+
         if let Err(reason) = refuse_other_tags(context, &review.summary, "plan show") {
-            review.differences = Some(vec![reason]);
+            review.other_inputs = vec![reason];
+        } else if let Some(checkout) = &reviewer.checkout {
+            review.other_inputs = checkout.other_values(&saved.inputs);
+        }
+        if !review.other_inputs.is_empty() {
+            review.differences = None;
         }
         Ok(())
     }

@@ -167,7 +167,11 @@ impl Edit {
                 }
                 return Err(error);
             }
-            self.note(to, Action::MoveTo, 0, moved.revision);
+            self.done.insert(to.clone());
+            self.touched.push(TouchedNode {
+                moved_from: Some(from.addr.clone()),
+                ..TouchedNode::new(to.clone(), Action::MoveTo, 0, moved.revision)
+            });
             if self.left.contains(to) && from.extras.pending_move.is_none() {
                 // An object may have been created there of which the lock is the only trace.
                 self.done.remove(to);

@@ -1,8 +1,9 @@
-//! Selects the records that match the search and the filters of a question.
+//! Selects the resources that match the search and the filters of a question.
 
+use super::Question;
 use super::fold::has_type;
 use super::scope::Scope;
-use crate::snapshot::Resource;
+use crate::snapshot::{Resource, natural_order};
 use pravo_engine::Address;
 use std::time::Duration;
 
@@ -16,8 +17,40 @@ impl<'a> Scope<'a> {
             .collect()
     }
 
-    /// Returns the addresses of the matching records, in natural order.
+    /// Returns the addresses of the matching resources, in natural order.
     pub(super) fn matches(&self) -> Vec<&'a Address> {
+        let mut all = self.matching_records();
+        let recorded = all.len();
+        all.extend(self.matching_locks());
+        if all.len() > recorded {
+            all.sort_by(|a, b| natural_order(a, b));
+        }
+        all
+    }
+
+    /// Returns true if a resource is in the group that was opened, or if none was.
+    pub(super) fn is_in_group(&self, address: &Address, kind: &str) -> bool {
+        let under = &self.question.under;
+        (under.is_empty() || address.is_in(under)) && has_type(kind, &self.question.kind)
+    }
+
+    /// Returns the matches of a flag such as `locked` that have no record, as during their create.
+    fn matching_locks(&self) -> impl Iterator<Item = &'a Address> {
+        let (question, words) = (self.question, self.words());
+        let locked = self.snapshot.activity.locks.keys();
+
+        locked.filter(move |address| {
+            let has_word = |word: &String| self.name(address).to_lowercase().contains(word);
+            self.flags(address).any(|it| it == question.flag)
+                && self.record(address).is_none()
+                && !address.is_family()
+                && self.is_in_group(address, self.kind(address))
+                && question.provider.is_empty()
+                && words.iter().all(has_word)
+        })
+    }
+
+    fn matching_records(&self) -> Vec<&'a Address> {
         let (question, words, now) = (self.question, self.words(), self.snapshot.now());
         let is_old = |resource: &Resource| {
             let age = now
@@ -34,8 +67,7 @@ impl<'a> Scope<'a> {
         let matching = all.filter(|resource| {
             let record = &resource.record;
             let address = record.address();
-            (question.under.is_empty() || address.is_in(&question.under))
-                && has_type(record.type_name(), &question.kind)
+            self.is_in_group(address, record.type_name())
                 && (question.provider.is_empty() || record.provider() == question.provider)
                 && (question.flag.is_empty() || self.flags(address).any(|it| it == question.flag))
                 && is_old(resource)
@@ -46,11 +78,30 @@ impl<'a> Scope<'a> {
 
     /// Returns the sentence that explains an empty list of records.
     pub(super) fn why_no_match(&self) -> String {
-        match self.snapshot.resources.all().len() {
-            _ if self.snapshot.read_at.is_none() => "The records could not be read.".to_owned(),
-            0 => "The state has no resources yet. Run \"pravo apply\" to create them.".to_owned(),
-            1 => "The only resource does not match.".to_owned(),
-            all => format!("None of the {all} resources matches."),
+        let all = self.snapshot.resources.all();
+        if self.snapshot.read_at.is_none() {
+            return "The records could not be read.".to_owned();
+        }
+        if all.is_empty() {
+            return "The state has no resources yet. Run \"pravo apply\" to create them."
+                .to_owned();
+        }
+
+        let Question { under, kind, .. } = self.question;
+        let mut group = String::new();
+        if !kind.is_empty() {
+            group += &format!(" of the type {kind}");
+        }
+        if !under.is_empty() {
+            group += &format!(" in {}", self.path_name(under));
+        }
+
+        let records = all.iter().map(|it| &it.record);
+        let searched = records.filter(|it| self.is_in_group(it.address(), it.type_name()));
+        match searched.count() {
+            0 => format!("There is no resource{group}."),
+            1 => format!("The only resource{group} does not match."),
+            count => format!("None of the {count} resources{group} matches."),
         }
     }
 }

@@ -57,7 +57,8 @@ impl<'a> Part<'a> {
 ///
 /// The resources are grouped by path. If that gives too many groups, they are grouped by type, or
 /// else by the family of their type. Then groups are opened for as long as the limit allows, those
-/// with the fewest children first.
+/// with the fewest children first. Groups with as many children open together or not at all, so
+/// that the instances of a module look alike.
 fn fold<'a>(
     members: Vec<&'a Address>,
     most: usize,
@@ -88,13 +89,21 @@ fn fold<'a>(
     let with_children = |mut part: Part<'a>| (part.by_path(), part);
     let mut parts = Vec::from_iter(parts.into_iter().map(with_children));
     loop {
-        let sizes = parts.iter().map(|(children, _)| children.len()).enumerate();
-        match sizes.filter(|(_, size)| *size > 1).min_by_key(|it| it.1) {
-            Some((at, size)) if parts.len() - 1 + size <= most => {
-                let children = std::mem::take(&mut parts[at].0);
-                parts.splice(at..=at, children.into_iter().map(with_children));
+        let sizes = parts.iter().map(|(children, _)| children.len());
+        let fits = |size: &usize| {
+            let groups = sizes.clone().filter(|it| it == size).count();
+            parts.len() + groups * (size - 1) <= most
+        };
+        let Some(size) = sizes.clone().filter(|it| *it > 1).min().filter(fits) else {
+            return parts.into_iter().map(|(_, part)| part).collect();
+        };
+
+        for (children, part) in std::mem::take(&mut parts) {
+            if children.len() == size {
+                parts.extend(children.into_iter().map(with_children));
+            } else {
+                parts.push((children, part));
             }
-            _ => return parts.into_iter().map(|(_, part)| part).collect(),
         }
     }
 }

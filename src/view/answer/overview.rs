@@ -10,7 +10,10 @@ const MAX_PROBLEMS: usize = 50;
 
 pub(super) fn answer(snapshot: &Snapshot) -> Value {
     let (resources, activity, state) = (&snapshot.resources, &snapshot.activity, &snapshot.state);
-    let locks = activity.locks.values();
+    let locks = activity
+        .locks
+        .values()
+        .filter(|it| !it.address().is_family());
     let locked = locks.clone().filter(|it| !it.is_reservation());
     let reserved = locks.filter(|it| it.is_reservation() && !it.is_stale());
     let running = activity.running();
@@ -21,6 +24,7 @@ pub(super) fn answer(snapshot: &Snapshot) -> Value {
     json!({
         "version": snapshot.version,
         "title": snapshot.title,
+        "workspace": snapshot.workspace,
         "place": state.as_ref().map(|state| state.location()),
         "sealed": state.as_ref().is_some_and(|state| state.is_sealed()),
         "now": snapshot.now(),

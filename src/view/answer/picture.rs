@@ -1,9 +1,9 @@
 //! The picture: which resources a question is about, folded into boxes and laid out.
 
-use super::fold::{Part, fold_by_module, has_type};
+use super::fold::{Part, fold_by_module};
 use super::scope::{ALL_PLANS, Scope};
 use crate::snapshot::natural_order;
-use pravo_draw::{Graph, Node};
+use pravo_draw::{Graph, Layout, Node};
 use pravo_engine::Address;
 use pravo_render::text::counted;
 use serde_json::{Value, json};
@@ -13,37 +13,97 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 /// out.
 const MAX_BOXES: usize = 40;
 
+/// The limits that are tried in turn if a picture is larger than [`SCREEN`].
+const FEWER_BOXES: [usize; 3] = [28, 20, 14];
+
+/// The width and height, in pixels, of a picture whose text can still be read when it is scaled to
+/// the canvas of a laptop.
+const SCREEN: (f64, f64) = (1250.0, 800.0);
+
 /// The maximum number of characters in a line of a box.
 const LONGEST_LABEL: usize = 36;
 
 /// The width on the right of a box for its marks, in pixels.
 const MARKS_WIDTH: f64 = 26.0;
 
+/// Resources that are folded into boxes and laid out.
+struct Drawing<'a> {
+    parts: Vec<Part<'a>>,
+    /// The number of dependencies between each two boxes.
+    edges: BTreeMap<(usize, usize), usize>,
+    graph: Graph,
+    layout: Layout,
+}
+
+impl<'a> Drawing<'a> {
+    /// Draws as many boxes as can be read on one screen. It folds no further once that would leave
+    /// resources without a group.
+    fn readable(
+        scope: &Scope<'a>,
+        members: &[&'a Address],
+        selected: Option<&Address>,
+    ) -> Result<Self, String> {
+        let mut drawing = Self::new(scope, members, selected, MAX_BOXES)?;
+        for most in FEWER_BOXES {
+            let (width, height) = drawing.layout.size;
+            if width <= SCREEN.0 && height <= SCREEN.1 {
+                break;
+            }
+            if drawing.parts.len() <= most {
+                continue;
+            }
+
+            let folded = Self::new(scope, members, selected, most)?;
+            if folded.parts.iter().any(|it| it.is_rest) {
+                break;
+            }
+            drawing = folded;
+        }
+        Ok(drawing)
+    }
+
+    /// Draws at most `most` boxes, and one more for the selected resource.
+    fn new(
+        scope: &Scope<'a>,
+        members: &[&'a Address],
+        selected: Option<&Address>,
+        most: usize,
+    ) -> Result<Self, String> {
+        let is_pinned = |address: &&Address| members.len() > most && Some(*address) == selected;
+        let (pinned, others): (Vec<_>, _) = members.iter().copied().partition(is_pinned);
+        let mut parts = fold_by_module(others, most, &|address| scope.kind(address));
+        parts.extend(pinned.into_iter().map(|it| Part::new(vec![it], "")));
+
+        let mut edges = edges(scope, &parts);
+        if parts.len() < members.len() {
+            drop_shortcuts(&mut edges);
+        }
+
+        let graph = Graph {
+            nodes: nodes(scope, &parts),
+            edges: edges.keys().copied().collect(),
+        };
+        let layout = graph.layout(MARKS_WIDTH);
+        Ok(Self {
+            layout: layout.map_err(|_| "The picture is too large.")?,
+            parts,
+            edges,
+            graph,
+        })
+    }
+}
+
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let selected = scope.selected()?;
-    let (mut members, why_empty) = members(scope, selected.as_ref());
+    let (members, why_empty) = members(scope, selected.as_ref());
     let count = members.len();
-    // The selected resource always has a box of its own.
-    let pinned = members
-        .iter()
-        .position(|address| Some(*address) == selected.as_ref());
-    let pinned = pinned
-        .filter(|_| count > MAX_BOXES)
-        .map(|at| members.remove(at));
-    let mut parts = fold_by_module(members, MAX_BOXES, &|address| scope.kind(address));
-    parts.extend(pinned.map(|address| Part::new(vec![address], "")));
+    let Drawing {
+        parts,
+        edges,
+        graph,
+        layout,
+    } = Drawing::readable(scope, &members, selected.as_ref())?;
 
-    let mut edges = edges(scope, &parts);
-    if parts.len() < count {
-        drop_shortcuts(&mut edges);
-    }
-    let graph = Graph {
-        nodes: nodes(scope, &parts),
-        edges: edges.keys().copied().collect(),
-    };
-    let layout = graph
-        .layout(MARKS_WIDTH)
-        .map_err(|_| "The picture is too large.")?;
     let boxes = parts
         .iter()
         .zip(&graph.nodes)
@@ -112,10 +172,8 @@ fn members<'a>(scope: &Scope<'a>, selected: Option<&'a Address>) -> (Vec<&'a Add
     } else {
         "No resource is in this group."
     };
-    let mut members = Vec::from_iter(found.into_iter().filter(|address| {
-        (question.under.is_empty() || address.is_in(&question.under))
-            && has_type(scope.kind(address), &question.kind)
-    }));
+    let mut members = Vec::from_iter(found);
+    members.retain(|address| scope.is_in_group(address, scope.kind(address)));
     members.sort_by(|a, b| natural_order(a, b));
     (members, why_empty.to_owned())
 }

@@ -4,7 +4,7 @@ use super::page;
 use super::scope::Scope;
 use crate::snapshot::{ShownPlan, Snapshot};
 use pravo_engine::stored::{PlanStatus, Review};
-use pravo_engine::{Address, TextOptions};
+use pravo_engine::{Address, FileStatus, TextOptions};
 use pravo_render::Spelling;
 use pravo_render::text::shell_word;
 use serde_json::{Value, json};
@@ -13,12 +13,15 @@ use std::collections::BTreeMap;
 /// The maximum number of addresses that a row names.
 const MAX_NAMED: usize = 20;
 
+/// The maximum number of reasons that are given for a stale plan file.
+const MAX_REASONS: usize = 3;
+
 pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
     let mut row = match &plan.review {
         Some(review) => stored_row(review, &snapshot.spelling),
         None => plan.changes(None).map_or(json!({}), |changes| {
             let document = &changes.plan;
-let summary = document.summary();
+            let summary = document.summary();
             json!({
                 "author": document.actor().or(document.user()),
                 "reason": document.reason(),
@@ -27,10 +30,25 @@ let summary = document.summary();
             })
         }),
     };
+    if let Some(status) = &plan.file_status {
+        row["file"] = file_row(status);
+    }
     row["id"] = plan.id.as_str().into();
     row["name"] = plan.name.as_deref().unwrap_or("Plan").into();
     row["overlaps"] = Vec::from_iter(overlaps(snapshot, plan).into_keys()).into();
     row
+}
+
+fn file_row(status: &Result<FileStatus, String>) -> Value {
+    match status {
+        Ok(FileStatus::Stale(reasons)) => {
+            let named = &reasons[..reasons.len().min(MAX_REASONS)];
+            json!({"status": "stale", "staleBecause": named.join("; ")})
+        }
+        Ok(FileStatus::Applied) => json!({"status": "applied"}),
+        Ok(_) => json!({"status": "pending"}),
+        Err(reason) => json!({"notCompared": reason}),
+    }
 }
 
 fn stored_row(review: &Review, spelling: &Spelling) -> Value {
@@ -54,6 +72,7 @@ fn stored_row(review: &Review, spelling: &Spelling) -> Value {
             "missing": review.missing,
             "refusals": review.verdict.refusals,
             "differences": review.differences,
+            "otherInputs": review.other_inputs,
         },
     })
 }
@@ -118,6 +137,12 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
 fn commands(plan: &ShownPlan) -> Vec<Value> {
     let entry = |label: &str, text: String| json!({"label": label, "text": text});
     let Some(review) = &plan.review else {
+        if matches!(
+            plan.file_status,
+            Some(Ok(FileStatus::Stale(_) | FileStatus::Applied))
+        ) {
+            return Vec::new();
+        }
         let apply = |name: &String| entry("Apply", format!("pravo apply {}", shell_word(name)));
         return plan.name.iter().map(apply).collect();
     };

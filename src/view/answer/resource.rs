@@ -17,24 +17,18 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         all.dedup();
         page(all, limit, |other| scope.row(other))
     };
-    let history = scope
-        .snapshot
-        .activity
-        .log
-        .transactions
-        .iter()
-        .flat_map(|logged| {
-            let written = logged.changes_to(address).filter(|it| !it.is_unchanged);
-            written.map(move |touched| (logged, touched))
-        });
-    let history = page(history, limit, |(logged, touched)| {
+
+    let history = scope.snapshot.activity.log.history(address);
+    let history = page(history, limit, |(transaction, change)| {
         json!({
-            "transaction": log::row(scope.snapshot, logged),
-            "did": touched.action,
-            "revision": touched.after_revision,
-            "isUnknown": touched.is_unknown,
+            "transaction": log::row(scope.snapshot, transaction),
+            "did": change.action,
+            "revision": change.after_revision,
+            "isUnknown": change.is_unknown,
+            "movedFrom": change.moved_from.map(|it| scope.name(it)),
         })
     });
+
     Ok(json!({
         "row": scope.row(address),
         "change": change(scope, address),

@@ -2,8 +2,8 @@
 
 use super::Question;
 use crate::snapshot::{Changes, ShownPlan, Snapshot, Step};
-use pravo_engine::state::RecordedResource;
-use pravo_engine::{Address, Change, Groups, Mode, State};
+use pravo_engine::state::{RecordedResource, Transaction};
+use pravo_engine::{Address, Change, Groups, Mode, State, parse_terraform_address};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -16,7 +16,7 @@ pub(super) struct Scope<'a> {
     pub(super) plan: Option<(&'a ShownPlan, &'a Changes)>,
     /// The changes of that plan that can no longer be applied.
     conflicts: HashSet<&'a Address>,
-    /// The progress of the transaction that was asked for, or else of all running ones.
+    /// The progress of the transaction that was asked for, or else of the running ones.
     pub(super) steps: HashMap<&'a Address, Step>,
     groups: UsedGroups<'a>,
 }
@@ -83,7 +83,13 @@ impl<'a> Scope<'a> {
         };
         let activity = &snapshot.activity;
         let transactions = match question.txn.as_str() {
-            "" => activity.running().collect(),
+            // The progress of another apply would hide the changes of the plan.
+            "" => {
+                let is_shown = |it: &&Transaction| {
+                    plan.is_none_or(|(plan, _)| it.plan() == Some(plan.id.as_str()))
+                };
+                activity.running().filter(is_shown).collect()
+            }
             id => vec![
                 activity
                     .get(id)
@@ -116,10 +122,22 @@ impl<'a> Scope<'a> {
         self.plan?.1.get(address)
     }
 
-    /// Returns the selected resource, if there is one.
+    /// Returns the selected resource, if there is one. A link may spell it as Terraform does.
     pub(super) fn selected(&self) -> Result<Option<Address>, String> {
-        let text = Some(&self.question.resource).filter(|text| !text.is_empty());
-        text.map(|text| Address::parse(text)).transpose()
+        let text = &self.question.resource;
+        if text.is_empty() {
+            return Ok(None);
+        }
+
+        let own = Address::parse(text);
+        let is_known = |it: &Address| self.record(it).is_some() || self.change(it).is_some();
+        if self.snapshot.spelling.syntax.has_blocks()
+            && !own.as_ref().is_ok_and(is_known)
+            && let Some(address) = parse_terraform_address(text)
+        {
+            return Ok(Some(address));
+        }
+        own.map(Some)
     }
 
     /// Spells the address of a resource in the language of the root.

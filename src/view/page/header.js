@@ -13,6 +13,7 @@ export function title(overview) {
   return [
     h("a", { href: href({}), class: "brand", "data-key": "home" }, "pravo"),
     h("span", { class: "root", title: overview.place }, overview.title),
+    overview.workspace && pill(`workspace ${overview.workspace}`, "plain"),
     overview.sealed && pill("sealed", "plain"),
   ];
 }

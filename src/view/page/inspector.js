@@ -9,7 +9,7 @@ import { counted, diff, when } from "./format.js";
 import { lockText, olderNote, transactionCard } from "./log.js";
 import { resourceList, rowMarks } from "./marks.js";
 import { planCard } from "./plans.js";
-import { href, isExport } from "./route.js";
+import { currentRoute, go, href, isExport, selecting } from "./route.js";
 
 /** @typedef {(view: View, resource: Resource) => Child[]} Pane */
 
@@ -20,10 +20,10 @@ function changePane(view, { row, change }) {
   const none = view.route.plan ? "This plan does not change it." : "No stored plan changes it.";
   return [
     ...(change ? [
-      diff(change.text),
-      ...change.warnings.map((text) => callout("warning", text)),
       change.reasons.length > 0 && h("h3", {}, "Why"),
       h("ul", { class: "reasons" }, change.reasons.map((text) => h("li", {}, text))),
+      ...change.warnings.map((text) => callout("warning", text)),
+      diff(change.text),
     ] : [(view.route.plan || !others.length) && note(none)]),
     others.length > 0 && h("h3", {}, change ? "Also changed by" : "Changed by"),
     ...others.map((plan) => planCard(view, plan, row.address)),
@@ -67,9 +67,9 @@ function graphPane(view, { row, change, record, dependencies, dependents }) {
 
 /** @type {Pane} */
 function historyPane(view, { row, history, older }) {
-  const cards = history.rows.map(({ transaction, did, revision, isUnknown }) => {
+  const cards = history.rows.map(({ transaction, did, revision, isUnknown, movedFrom }) => {
     const result = isUnknown ? ", result unknown" : revision ? `, revision ${revision}` : "";
-    return transactionCard(view, transaction, did + result);
+    return transactionCard(view, transaction, (movedFrom ? `moved from ${movedFrom}` : did) + result);
   });
   return [
     ...cards,
@@ -95,6 +95,9 @@ export async function resourceDetails(view, address) {
   const { plan, txn } = route;
   const resource = await ask("resource", { resource: address, plan, txn, limit: limit(address) });
   const { row, record, lock } = resource;
+  // A link may spell the address as Terraform does, and the other parts compare it as text.
+  if (row.address !== address && currentRoute().resource === address) go({ ...route, resource: row.address }, true);
+
   const usual = resource.change || route.tab === "plans" ? "change" : "attributes";
   const panes = isExport ? ["change", "graph"] : Object.keys(PANES);
   const pane = panes.find((name) => name === route.pane) ?? usual;
@@ -103,7 +106,7 @@ export async function resourceDetails(view, address) {
     const current = name === pane && "page";
     return h("a", { href: href({ ...route, pane: name }), "aria-current": current, "data-key": name }, label);
   });
-  const back = { href: href({ ...route, resource: "", pane: "" }), "data-key": "close" };
+  const back = { href: href({ ...selecting(route, ""), pane: "" }), "data-key": "close" };
   return [
     h("a", { ...back, class: "close", "aria-label": "Close", title: "Close (Esc)" }, "×"),
     h("h2", {}, h("code", {}, row.name)),

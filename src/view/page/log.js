@@ -17,7 +17,8 @@ export function progress({ steps }) {
   const counts = steps ? signsOf({ steps, actions: {} }) : [];
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
   const text = counts.map(([name, count]) => `${number(count)} ${SIGNS[name][1]}`).join(", ");
-  const bar = h("progress", { max: total, value: steps?.done ?? 0, "aria-label": "Changes done" });
+  const done = ["done", "replaced", "destroyed"].reduce((sum, name) => sum + (steps?.[name] ?? 0), 0);
+  const bar = h("progress", { max: total, value: done, "aria-label": "Changes done" });
   return total > 0 && h("span", { class: "progress" }, bar, text);
 }
 

@@ -5,13 +5,14 @@
 
 import { askOverview } from "./api.js";
 import { byId, note, show } from "./dom.js";
+import { followRoute, startFocus } from "./focus.js";
 import { counts, notices, problem, tabs, title } from "./header.js";
 import { resourceDetails } from "./inspector.js";
 import { logTab, transactionDetails } from "./log.js";
 import { pictureParts } from "./picture.js";
 import { planDetails, plansTab } from "./plans.js";
 import { filters, resourcesTab } from "./resources.js";
-import { currentRoute, go, isExport } from "./route.js";
+import { currentRoute, go, isExport, selecting } from "./route.js";
 import { place, startViewport } from "./viewport.js";
 
 /** The pause between two questions for the overview, in milliseconds. */
@@ -27,7 +28,6 @@ let drawings = 0;
 
 /** Resolves once the newest drawing is on the page. */
 let newestDrawing = Promise.resolve();
-
 
 /** @param {unknown} error */
 function message(error) {
@@ -85,6 +85,7 @@ async function draw() {
   show(byId("caption"), picture.caption);
   show(byId("legend"), picture.legend);
   if (show(byId("canvas"), picture.canvas)) place(picture.key);
+  followRoute(view.route);
 }
 
 async function poll() {
@@ -122,7 +123,7 @@ async function onKey(event) {
     search.focus();
     search.select();
   } else if (event.key === "Escape" && route.resource) {
-    go({ ...route, resource: "", pane: "" });
+    go({ ...selecting(route, ""), pane: "" });
   }
 }
 
@@ -136,5 +137,6 @@ addEventListener("keydown", onKey);
 addEventListener("hashchange", onRoute);
 if (isExport) [document.body.className, byId("list").className] = ["export", "details"];
 startViewport();
+startFocus();
 onRoute();
 poll();

@@ -5,7 +5,7 @@
 import { moreButton } from "./api.js";
 import { h } from "./dom.js";
 import { number } from "./format.js";
-import { href } from "./route.js";
+import { href, selecting } from "./route.js";
 
 /** The sign and the word of each step and action, the most important first. */
 export const SIGNS = /** @type {Record<string, [string, string]>} */ ({
@@ -13,6 +13,8 @@ export const SIGNS = /** @type {Record<string, [string, string]>} */ ({
   unknown: ["?", "result unknown"],
   running: ["▸", "running"],
   waiting: ["…", "waiting"],
+  destroyed: ["−", "destroyed"],
+  replaced: ["±", "replaced"],
   done: ["✓", "done"],
   delete: ["−", "destroy"],
   replace: ["±", "replace"],
@@ -104,6 +106,21 @@ export function rowMarks(overview, marks) {
 }
 
 /**
+ * Makes an address that loses its type where space is short, and then wraps. Its two ends tell it
+ * from others, and its row names the type anyway.
+ * @param {string} name
+ * @param {string} type
+ */
+function shortenable(name, type) {
+  const start = `.${name}`.lastIndexOf(`.${type}.`);
+  if (start < 0) return h("code", {}, name);
+
+  const end = start + type.length;
+  return h("code", { class: "shortenable" },
+    h("span", {}, name.slice(0, start)), h("span", { class: "middle" }, type), h("span", {}, name.slice(end)));
+}
+
+/**
  * Makes the link that selects a resource.
  * @param {View} view
  * @param {Row} row
@@ -111,14 +128,16 @@ export function rowMarks(overview, marks) {
 export function resourceLink({ overview, route }, row) {
   const attributes = {
     class: "row",
-    href: href({ ...route, resource: row.address }),
+    href: href(selecting(route, row.address)),
     title: row.name,
     "aria-current": row.address === route.resource && "true",
     "data-key": `resource ${row.address}`,
   };
-  const detail = row.match ?? (row.did ? `${row.type} · ${row.did}` : row.type);
   return h("a", attributes,
-    h("span", { class: "names" }, h("code", {}, row.label ?? row.name), h("small", {}, detail)),
+    h("span", { class: "names" },
+      shortenable(row.label ?? row.name, row.type),
+      h("small", {}, row.did ? `${row.type} · ${row.did}` : row.type),
+      row.match && h("small", {}, row.match)),
     rowMarks(overview, row.marks));
 }
 

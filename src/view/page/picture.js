@@ -1,13 +1,14 @@
 // Draws the graph that the server has laid out, with its caption and legend.
 
+/** @import {Route} from "./route.js" */
 /** @import {Box, Picture, View} from "./types.js" */
 
 import { ask } from "./api.js";
-import { h, note, svg } from "./dom.js";
+import { h, svg } from "./dom.js";
 import { counted, number } from "./format.js";
 import { SIGNS, discOf, flagsOf, sign, signsOf } from "./marks.js";
-import { filters } from "./resources.js";
-import { currentRoute, go, href, query } from "./route.js";
+import { filters, noMatch } from "./resources.js";
+import { currentRoute, go, href, query, selecting } from "./route.js";
 
 /** The most discs on a box. */
 const MOST_DISCS = 5;
@@ -21,14 +22,26 @@ const DEPTHS = [["0", "none"], ["1", "1 step"], ["2", "2 steps"], ["3", "3 steps
  * @returns {[Record<string, string | undefined>, string]}
  */
 function subject({ overview, route }) {
-  const { plan, txn, under, type, up, down } = route;
+  const { plan, txn, resource, under, type, up, down, near, nearType } = route;
   const name = overview.plans.find((row) => row.id === plan)?.name ?? plan;
   if (plan) return [{ plan, under, type }, `${name} and what it reaches`];
   if (txn) return [{ txn, under, type }, "Resources of the transaction"];
   if (route.tab === "plans") return [{ plan: "all", under, type }, "Who plans what"];
-  if (route.resource) return [{ resource: route.resource, up, down }, "Around"];
+  if (resource) return [{ resource, up, down, under: near, type: nearType }, "Around"];
   const isFiltered = Object.values(filters(route)).some(Boolean);
   return [filters(route), isFiltered ? "Matching resources" : "All resources"];
+}
+
+/**
+ * Returns the route that narrows the picture to a group, or leaves it if both parts are empty.
+ * @param {View} view
+ * @param {string} under
+ * @param {string | undefined} type
+ * @returns {Route}
+ */
+function inGroup(view, under, type) {
+  const [about] = subject(view);
+  return { ...view.route, ...(about.resource ? { near: under, nearType: type } : { under, type, resource: "" }) };
 }
 
 /**
@@ -73,12 +86,12 @@ function drawBox(view, box) {
   const { x, y, width, height, address, group, marks } = box;
   const [name] = signsOf(marks)[0] ?? [];
   const isSelected = Boolean(address) && address === route.resource;
-  const narrowed = group && { under: group.under, type: group.type ?? route.type, resource: "" };
-  const target = address ? { resource: address } : narrowed;
+  const narrowed = group && inGroup(view, group.under, group.type ?? subject(view)[0].type);
+  const target = address ? selecting(route, address) : narrowed;
   const attributes = {
     class: ["box", name, !address && "folded", isSelected && "selected"].filter(Boolean).join(" "),
     transform: `translate(${x} ${y})`,
-    href: target && href({ ...route, ...target }),
+    href: target && href(target),
     "aria-current": isSelected && "true",
     "data-key": address ?? `${box.label} ${box.detail}`,
   };
@@ -144,7 +157,7 @@ export async function pictureParts(view) {
   const [about, title] = subject(view);
   const picture = await ask("picture", { ...about, resource: route.resource });
   const group = [picture.groupName, about.type].filter(Boolean).join(" · ");
-  const outside = href({ ...route, under: "", type: "" });
+  const outside = href(inGroup(view, "", ""));
   const isFolded = picture.boxes.length < picture.count;
   const caption = [
     h("h2", {}, about.resource ? `${title} ${picture.selectedName}` : title),
@@ -153,6 +166,6 @@ export async function pictureParts(view) {
     about.resource && h("div", { class: "depths" },
       depthSelect(view, "up", "Dependencies"), depthSelect(view, "down", "Dependents")),
   ];
-  const canvas = [picture.empty ? note(picture.empty) : draw(view, picture)];
+  const canvas = [picture.empty ? noMatch(route, picture.empty) : draw(view, picture)];
   return { caption, canvas, legend: legend(picture), key: query(about) };
 }

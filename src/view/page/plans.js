@@ -18,8 +18,9 @@ function tally({ add, change, destroy }) {
 }
 
 /** @param {PlanRow} plan */
-function status({ stored }) {
-  return stored && pill(stored.status.replace("-", " "), stored.status);
+function status({ stored, file }) {
+  const name = (stored ?? file)?.status;
+  return name && pill(name.replace("-", " "), name);
 }
 
 /**
@@ -63,18 +64,26 @@ export function plansTab(view) {
   ];
 }
 
+/** @param {string} reason */
+function staleNotice(reason) {
+  return callout("danger", `This plan is stale: ${reason}. Plan again.`);
+}
+
+/** @param {string} reason */
+function notCompared(reason) {
+  return callout("warning", `This plan was not compared with this checkout: ${reason}`);
+}
+
 /**
  * Makes the messages about everything that stands between a stored plan and its apply.
  * @param {Stored} stored
  */
 function verdicts(stored) {
-  if (stored.staleBecause) {
-    return [callout("danger", `This plan is stale: ${stored.staleBecause}. Plan again.`)];
-  }
+  if (stored.staleBecause) return [staleNotice(stored.staleBecause)];
   if (!stored.isOpen) return [];
-  const { conflicts, demand, missing, approvedBy, differences } = stored;
+  const { conflicts, demand, missing, approvedBy, differences, otherInputs } = stored;
   const approvals = `Policies ask for ${demand}. ` + (missing ? `It needs ${missing} more.` : "None is missing.");
-  const difference = differences ? differences[0] : "its files could not be loaded";
+  const [difference] = differences ?? [];
   return [
     ...stored.refusals.map((text) => callout("danger", text)),
     conflicts.total > 0 && callout("danger",
@@ -83,6 +92,7 @@ function verdicts(stored) {
     demand && callout(missing ? "warning" : "good", approvals),
     approvedBy.length > 0 && callout("good", `Approved by ${approvedBy.join(", ")}.`),
     difference && !conflicts.total && callout("warning", `This checkout cannot apply it: ${difference}`),
+    !differences && notCompared(otherInputs[0] ?? "its files could not be loaded"),
   ];
 }
 
@@ -107,7 +117,7 @@ function commandBox({ label, text }) {
 export async function planDetails(view, id) {
   const { overview } = view;
   const plan = await ask("plan", { plan: id, limit: limit(id) });
-  const { row, row: { stored } } = plan;
+  const { row, row: { stored, file } } = plan;
   return [
     h("h2", {}, stored && disc(overview, id), h("code", {}, row.name)),
     h("p", { class: "pills" }, status(row), tally(row.counts)),
@@ -121,6 +131,8 @@ export async function planDetails(view, id) {
         : stored?.isOpen && stored.differences && !stored.refusals.length && "None refuses it"],
     ]),
     ...(stored ? verdicts(stored) : []),
+    file?.staleBecause && staleNotice(file.staleBecause),
+    file?.notCompared && notCompared(file.notCompared),
     ...plan.overlaps.map((other) => callout("overlap",
       h("a", { href: href({ tab: "plans", plan: other.id }), "data-key": other.id }, other.id),
       " also changes ", h("code", {}, names(other.addresses)), ".")),

@@ -4,7 +4,7 @@
 /** @import {GroupRow, List, View} from "./types.js" */
 
 import { ask, limit, moreButton } from "./api.js";
-import { button, h, note } from "./dom.js";
+import { button, h } from "./dom.js";
 import { counted, number } from "./format.js";
 import { resourceLink, rowMarks } from "./marks.js";
 import { currentRoute, go, href } from "./route.js";
@@ -23,6 +23,18 @@ const toggled = /** @type {Map<string, boolean>} */ (new Map());
  */
 export function filters({ q, under, type, provider, flag, age }) {
   return { q, under, type, provider, flag, age };
+}
+
+/**
+ * Says why nothing is shown. If a search was narrowed, it offers to search all resources.
+ * @param {View["route"]} route
+ * @param {string} text
+ */
+export function noMatch(route, text) {
+  const { q, ...others } = filters(route);
+  const isNarrowed = Boolean(q) && Object.values(others).some(Boolean);
+  return h("p", { class: "note" }, text,
+    isNarrowed && [" ", h("a", { href: href({ q }), "data-key": "everywhere" }, "Search everywhere")]);
 }
 
 /**
@@ -111,6 +123,6 @@ export async function resourcesTab(view) {
       select(view, "age", "Last read", AGES)),
     isNarrowed && h("p", { class: "found" },
       h("span", { role: "status" }, found), h("a", { href: href({}), "data-key": "clear" }, "Clear")),
-    ...(list.empty ? [note(list.empty)] : await rows(view, route.under, list)),
+    ...(list.empty ? [noMatch(route, list.empty)] : await rows(view, route.under, list)),
   ];
 }

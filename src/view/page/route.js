@@ -1,11 +1,15 @@
 // The route: everything that a link restores. It is kept in the fragment of the address.
 
 const NAMES = /** @type {const} */ ([
-  "tab", "plan", "txn", "resource", "pane", "up", "down",
+  "tab", "plan", "txn", "resource", "pane", "up", "down", "near", "nearType",
   "q", "under", "type", "provider", "flag", "age",
 ]);
 
-/** @typedef {Partial<Record<(typeof NAMES)[number], string>>} Route */
+/**
+ * `under` and `type` narrow the list and the picture to a group. `near` and `nearType` narrow only
+ * the neighbours of the selected resource.
+ * @typedef {Partial<Record<(typeof NAMES)[number], string>>} Route
+ */
 
 /** True in an exported file, which has one plan and no server. */
 export const isExport = Boolean(document.getElementById("answers"));
@@ -33,6 +37,16 @@ export function query(parameters) {
  */
 export function href(route) {
   return `#${query(Object.fromEntries(NAMES.map((name) => [name, route[name]])))}`;
+}
+
+/**
+ * Returns the route that selects a resource, or none. It leaves a group of the last one's neighbours.
+ * @param {Route} route
+ * @param {string} resource
+ * @returns {Route}
+ */
+export function selecting(route, resource) {
+  return { ...route, resource, near: "", nearType: "" };
 }
 
 /**

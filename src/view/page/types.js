@@ -43,6 +43,7 @@
  * @property {number} missing
  * @property {string[]} refusals
  * @property {string[] | null} differences Null if the checkout was not compared.
+ * @property {string[]} otherInputs The variables or tags in which the viewer differs from the plan.
  */
 
 /**
@@ -55,6 +56,7 @@
  * @property {{add: number, change: number, destroy: number}} counts
  * @property {string[]} overlaps
  * @property {Stored} [stored]
+ * @property {{status?: string, staleBecause?: string, notCompared?: string}} [file] Not in an export.
  */
 
 /**
@@ -115,6 +117,15 @@
  */
 
 /**
+ * @typedef {object} Write
+ * @property {LogRow} transaction
+ * @property {string} did
+ * @property {number} revision
+ * @property {boolean} isUnknown
+ * @property {string | null} movedFrom
+ */
+
+/**
  * @typedef {object} Resource
  * @property {Row} row
  * @property {{text: string, reasons: string[], warnings: string[]} | null} change
@@ -122,7 +133,7 @@
  * @property {Lock | null} lock
  * @property {Page<Row>} dependencies
  * @property {Page<Row>} dependents
- * @property {Page<{transaction: LogRow, did: string, revision: number, isUnknown: boolean}>} history
+ * @property {Page<Write>} history Newest first, also under its earlier addresses.
  * @property {number} older The number of transactions that were listed but not read.
  */
 
@@ -156,6 +167,7 @@
  * @typedef {object} Overview
  * @property {number} version Counts the server's snapshots; 0 until it has read the state.
  * @property {string} title
+ * @property {string | null} workspace Null in CUE, and in an export.
  * @property {string | null} place
  * @property {boolean} sealed
  * @property {string | null} now

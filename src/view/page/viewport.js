@@ -6,7 +6,7 @@ import { byId } from "./dom.js";
 const [SMALLEST, LARGEST] = [0.1, 3];
 
 /** The range of the scale at which a new picture opens. Below it, text can't be read. */
-const [READABLE, COMFORTABLE] = [0.55, 1.15];
+const [READABLE, COMFORTABLE] = [0.7, 1.15];
 
 /** How far the pointer moves, in pixels, before a click becomes a drag. */
 const SLOP = 4;

@@ -15,6 +15,9 @@ pub(crate) enum Step {
     Unknown,
     Running,
     Waiting,
+    Destroyed,
+    Replaced,
+    /// Any other change is made.
     Done,
 }
 
@@ -94,10 +97,11 @@ impl Activity {
             steps.insert(address, if_running(Step::Running));
         }
         for change in transaction.changes() {
-            let step = if change.is_unknown {
-                Step::Unknown
-            } else {
-                Step::Done
+            let step = match change.action {
+                _ if change.is_unknown => Step::Unknown,
+                "delete" => Step::Destroyed,
+                "replace" => Step::Replaced,
+                _ => Step::Done,
             };
             steps.insert(change.address, step);
         }

@@ -3,7 +3,7 @@
 use super::{Activity, Plans, Resources, ShownPlan, Snapshot};
 use pravo_engine::state::Stamp;
 use pravo_engine::{Diagnostic, Error, Event, Project, Severity, State};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
@@ -17,12 +17,16 @@ const RETRY_AFTER: Duration = Duration::from_secs(3);
 /// Makes the snapshots of one project.
 pub(crate) struct Loader {
     project: Project,
+    /// The workspace that was selected when the root was first seen as a Terraform folder.
+    workspace: Option<String>,
     plan_file: Option<PathBuf>,
     warnings: Receiver<Diagnostic>,
     /// When the state is opened again.
     reopen_at: Instant,
     /// The problems that were found when it was opened.
     opening_problems: Vec<Diagnostic>,
+    /// The location of the state that was opened first.
+    first_location: Option<String>,
     /// The stamp from just before the last read; `None` if the state can't be opened.
     stamp: Option<Stamp>,
 }
@@ -40,11 +44,13 @@ impl Loader {
             options.busy_interval = None;
         });
         Self {
+            workspace: current_workspace(&project),
             project,
             plan_file,
             warnings,
             reopen_at: Instant::now(),
             opening_problems: Vec::new(),
+            first_location: None,
             stamp: None,
         }
     }
@@ -82,11 +88,12 @@ impl Loader {
                 errors.extend(failed.and_then(Result::err));
             }
         }
-        if reopens && let Some(path) = &self.plan_file {
-            match self.project.saved_plan(path) {
-                Ok(plan) => {
-                    next.plans = next.plans.with_file(ShownPlan::given(plan.into_document()));
-                }
+        next.workspace = self.workspace.clone();
+
+        // An apply marks its progress in the file, and any other apply may make it stale.
+        if let Some(path) = &self.plan_file {
+            match read_file(&self.pinned(), path) {
+                Ok(plan) => next.plans = next.plans.with_file(plan),
                 Err(error) => errors.push(error),
             }
         }
@@ -97,8 +104,22 @@ impl Loader {
         Some(next)
     }
 
+    /// Returns the project in the workspace that is shown, whichever is selected by now.
+    fn pinned(&self) -> Project {
+        let workspace = self.workspace.clone();
+        self.project
+            .with_options(|options| options.workspace = workspace.or(options.workspace.take()))
+    }
+
     fn open(&mut self) -> Option<Arc<State>> {
-        let opened = self.project.state();
+        // The root may be written or adopted while the viewer runs.
+        let workspace = self
+            .workspace
+            .take()
+            .filter(|_| self.project.is_terraform());
+        self.workspace = workspace.or_else(|| current_workspace(&self.project));
+
+        let opened = self.pinned().state();
         let error = match &opened {
             Ok(state) => {
                 let summary = format!("The {} has errors.", self.project.spelling().syntax.noun());
@@ -109,9 +130,25 @@ impl Loader {
             Err(error) => Some(problem("The state cannot be opened.", error)),
         };
         self.opening_problems = error.into_iter().chain(self.warnings.try_iter()).collect();
+        if let Ok(state) = &opened {
+            self.note_location(state.location());
+        }
+
         let exists = opened.as_ref().is_ok_and(State::exists);
         self.reopen_at = Instant::now() + if exists { REOPEN_AFTER } else { RETRY_AFTER };
         opened.ok().map(Arc::new)
+    }
+
+    /// Warns if the root names another state than before, as after an `init` for another backend.
+    fn note_location(&mut self, location: &str) {
+        let first = self
+            .first_location
+            .get_or_insert_with(|| location.to_owned());
+        if first != location {
+            self.opening_problems.push(Diagnostic::warning(format!(
+                "The root has another state now. This page shows {location}, and no longer {first}."
+            )));
+        }
     }
 
     /// Returns the problems of a snapshot, errors first and each once.
@@ -129,6 +166,21 @@ impl Loader {
         problems.sort_by_key(|problem| problem.severity != Severity::Error);
         problems
     }
+}
+
+/// Returns `None` for a root in CUE. A name that is not valid is reported when the state is opened.
+fn current_workspace(project: &Project) -> Option<String> {
+    let folder = Some(project).filter(|it| it.is_terraform())?;
+    folder.workspaces().current().ok()
+}
+
+fn read_file(project: &Project, path: &Path) -> Result<ShownPlan, Error> {
+    let document = project.saved_plan(path)?.into_document();
+    let status = project.status_of_file(&document);
+
+    let mut plan = ShownPlan::given(document);
+    plan.file_status = Some(status.map_err(|error| error.to_string()));
+    Ok(plan)
 }
 
 fn problem(summary: &str, error: &Error) -> Diagnostic {

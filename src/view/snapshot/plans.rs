@@ -1,7 +1,7 @@
 //! The plans of a snapshot, and which of them change each resource.
 
 use pravo_engine::stored::Review;
-use pravo_engine::{Address, Change, Error, PlanDocument, State};
+use pravo_engine::{Address, Change, Error, FileStatus, PlanDocument, State};
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
@@ -40,6 +40,8 @@ pub(crate) struct ShownPlan {
     pub(crate) name: Option<String>,
     /// `None` unless it is stored.
     pub(crate) review: Option<Review>,
+    /// The status of a plan file, or the reason why that is not known.
+    pub(crate) file_status: Option<Result<FileStatus, String>>,
     /// A stored plan is read when a page first asks for it.
     changes: OnceLock<Arc<Changes>>,
 }
@@ -51,6 +53,7 @@ impl ShownPlan {
             id: FILE.to_owned(),
             name: plan.name().map(str::to_owned),
             review: plan.review().cloned(),
+            file_status: None,
             changes: Changes::new(plan).into(),
         }
     }
@@ -105,6 +108,7 @@ impl Plans {
                 name: Some(review.id.clone()),
                 changes: known.map(|it| it.changes.clone()).unwrap_or_default(),
                 review: Some(review),
+                file_status: None,
             });
             for address in left {
                 plans

@@ -74,7 +74,7 @@ enum Shown {
 /// The commands that evaluate variables.
 const EVALUATING: &[&str] = &[
     "init", "validate", "plan", "apply", "destroy", "refresh", "why", "drift", "import", "console",
-    "test",
+    "test", "view",
 ];
 
 const HEADING: &str = "In a Terraform folder";

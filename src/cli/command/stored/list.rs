@@ -29,6 +29,10 @@ pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<
             let reason = one_line(reason);
             text.push_str(&format!("  this checkout cannot apply it: {reason}\n"));
         }
+        if let Some(reason) = review.other_inputs.first() {
+            let reason = one_line(reason);
+            text.push_str(&format!("  not compared with this checkout: {reason}\n"));
+        }
         plans.push(review.to_json());
     }
     for error in troubles.iter().flat_map(|error| error.diagnostics()) {

@@ -69,6 +69,8 @@ pub struct LoggedChange<'a> {
     pub is_unknown: bool,
     /// True for a read that found the object as it was recorded.
     pub is_unchanged: bool,
+    /// For `move-to`, the address that the record came from, if the log names it.
+    pub moved_from: Option<&'a Address>,
 }
 
 impl Transaction {
@@ -241,6 +243,7 @@ impl<'a> LoggedChange<'a> {
             is_unchanged: is_read
                 && touched.before_revision == touched.after_revision
                 && !touched.unknown,
+            moved_from: touched.moved_from.as_ref(),
         }
     }
 }
