@@ -1,7 +1,34 @@
-//! Formats syntax trees, by the rules of `docs/internals/formatter.md`.
+//! Formats syntax trees. It keeps the line breaks of the source, and sets spaces, indentation and
+//! commas itself. It also prints the trees that `eval` and `def` generate, with a line for each
+//! member.
 //!
 //! `member`, `expression` and `literal` write the tokens, and ask for the gaps between them.
 //! `writer` turns the gaps into line breaks and indentation, and `page` aligns the columns.
+//!
+//! The rules come from runs of `cue fmt` 0.17.1, and `docs/cue/language.md` lists the differences.
+//!
+//! - **Indentation** (`writer`). A struct, a list, a field's value and a clause's operand each add
+//!   a level, from their first line break on. Calls and parentheses add none.
+//! - **Columns** (`page`). Values, attributes and comments of adjoining lines are aligned. A
+//!   continuation line is indented past the column that it crosses.
+//! - **Aligned fields** (`field`). Fields are aligned only if they have the same number of labels.
+//!   A value with a struct, a list or a plain string of several lines gets a single space. So does
+//!   a field on the line of an opening brace.
+//! - **Short form** (`field`). `a: b: 1` stays, unless `b` has an attribute or a doc comment. With
+//!   `-s`, a struct of one field loses its braces.
+//! - **Empty lines** (`member`). Several become one. An empty line follows the package clause and
+//!   each import, and precedes a member with comments, unless a regular field is above.
+//! - **Closing braces** (`member`). A brace begins a line if its struct has a line break, unless
+//!   the brace follows another bracket.
+//! - **Commas** (`expression`). Members get commas only within a line. Elements and arguments also
+//!   get them at the end of a line, unless the source of a list leaves one out.
+//! - **Operators** (`expression`). Operators have spaces, except for arithmetic inside another
+//!   operation, an index, an interpolation or a call with several arguments. Parentheses bring the
+//!   spaces back.
+//! - **Literals** (`literal`). A decimal point gets a digit on each side. The lines of a plain
+//!   string are indented one level.
+//! - **Comments** (`comments`). A comment stays with its neighbours. `parser/comments.rs` says
+//!   which node holds it.
 
 mod clause;
 mod comments;

@@ -2,7 +2,7 @@
 
 use crate::args::whole_grammar;
 use clap::{Arg, Command};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::fs;
 use std::path::Path;
 
@@ -68,7 +68,9 @@ fn section(command: &Command, parent: &str, heading: &str, described: &mut Descr
             .trim_start_matches("Example:")
             .trim()
             .replace("\n  ", "\n");
-        text += &format!("\n```sh\n{example}\n```\n");
+        if example != name {
+            text += &format!("\n```sh\n{example}\n```\n");
+        }
     }
     for subcommand in visible_subcommands(command) {
         text += &section(subcommand, &name, "###", described);
@@ -80,15 +82,12 @@ fn section(command: &Command, parent: &str, heading: &str, described: &mut Descr
 /// earlier command.
 fn arguments(command: &Command, name: &str, described: &mut Described) -> String {
     let mut text = String::new();
-    let mut shared = BTreeMap::<String, Vec<String>>::new();
+    let mut shared = Vec::new();
     for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
         let help = escape(&arg.get_help().unwrap().to_string());
         let row = format!("| {} | {help} |\n", spelling(arg));
         if let Some((first, long)) = described.get(&row).zip(arg.get_long()) {
-            shared
-                .entry(first.clone())
-                .or_default()
-                .push(format!("`--{long}`"));
+            shared.push(format!("[`--{long}`](#{})", first.replace(' ', "-")));
         } else {
             text += &row;
             described.insert(row, name.to_owned());
@@ -98,9 +97,8 @@ fn arguments(command: &Command, name: &str, described: &mut Described) -> String
     if !text.is_empty() {
         text.insert_str(0, "\n| Argument | Description |\n|---|---|\n");
     }
-    for (first, flags) in shared {
-        let anchor = first.replace(' ', "-");
-        text += &format!("\nAs in [`{first}`](#{anchor}): {}.\n", flags.join(", "));
+    if !shared.is_empty() {
+        text += &format!("\nShared flags: {}.\n", shared.join(", "));
     }
     text
 }
