@@ -417,8 +417,23 @@ impl ResourceGraph {
             .map_or(&[], |it| &self.nodes[it].dependencies)
     }
 
+    /// Returns the data sources that a declared node reads, and all that those read.
+    pub(crate) fn read_through_data_sources(&self, address: &Address) -> BTreeSet<&Address> {
+        let upstream = self
+            .index(address)
+            .map_or(&[][..], |it| self.graph.upstream(it));
+        let read = upstream.iter().map(|it| &self.nodes[*it].decl);
+        self.with_indirect(
+            read.filter(|it| it.mode == Mode::Data)
+                .map(|it| &it.address),
+        )
+    }
+
     /// Returns these nodes, and all that the declared data sources among them read.
-    pub(crate) fn with_indirect<'a>(&'a self, nodes: &'a [Address]) -> BTreeSet<&'a Address> {
+    pub(crate) fn with_indirect<'a>(
+        &'a self,
+        nodes: impl IntoIterator<Item = &'a Address>,
+    ) -> BTreeSet<&'a Address> {
         pravo_plan::usage::through_data_sources(nodes, |address| {
             let node = &self.nodes[self.index(address)?];
             (node.decl.mode == Mode::Data).then_some(&node.dependencies)

@@ -159,7 +159,7 @@ impl RecordedUses for RecordIndex {
             used.retain(|address| self.graph.index(address).is_none());
             used.extend(
                 self.graph
-                    .with_indirect(&self.graph.nodes[index].dependencies),
+                    .with_indirect(self.graph.nodes[index].dependencies.iter()),
             );
         }
         used

@@ -333,10 +333,14 @@ impl EvalState {
     /// Restores the node values of a saved plan.
     pub(crate) fn restore(&mut self, nodes: Vec<(usize, PublishedValue)>) {
         let graph = Arc::clone(&self.graph);
+        let mut is_settled = vec![false; self.nodes.len()];
+
         for (index, published) in nodes {
             self.enter(index, published);
-            for dependency in graph.graph.upstream(index) {
-                self.settle(*dependency);
+            for &dependency in graph.graph.upstream(index) {
+                if !std::mem::replace(&mut is_settled[dependency], true) {
+                    self.settle(dependency);
+                }
             }
         }
     }
@@ -558,9 +562,11 @@ impl EvalState {
         let mut open: Vec<usize> = indexes.to_vec();
         while let Some(index) = open.pop() {
             if !std::mem::replace(&mut self.nodes[index].above, true) {
-                let upstream = self.graph.graph.upstream(index);
-                let new = upstream.iter().filter(|it| found.insert(**it));
-                open.extend(new);
+                let is_done = |node: &NodeEvalState| node.filled && node.above;
+                let upstream = self.graph.graph.upstream(index).iter();
+                open.extend(
+                    upstream.filter(|it| !is_done(&self.nodes[**it]) && found.insert(**it)),
+                );
             }
         }
 

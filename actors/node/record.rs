@@ -65,12 +65,8 @@ impl Writer<'_> {
         record.extras.private = PrivateData::new(object.private.clone());
         record.dependencies = Arc::clone(&node.dependencies);
         if decl.mode == Mode::Managed {
-            record.add_uses(
-                self.graph
-                    .with_indirect(&node.dependencies)
-                    .into_iter()
-                    .cloned(),
-            );
+            let indirect = self.graph.read_through_data_sources(&decl.address);
+            record.add_uses(indirect.into_iter().cloned());
         }
         record.config_hash = hash.to_owned();
         record.extras.provider_config = provider.summary.clone();

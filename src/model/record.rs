@@ -416,9 +416,10 @@ impl Record {
 
     /// Notes that its object may use these nodes too.
     pub fn add_uses(&mut self, nodes: impl IntoIterator<Item = Address>) {
-        let direct = BTreeSet::from_iter(self.dependencies.iter());
-        let is_new = |node: &Address| *node != self.addr && !direct.contains(node);
-        let mut all = BTreeSet::from_iter(nodes.into_iter().filter(is_new));
+        let mut all = BTreeSet::from_iter(nodes);
+        for known in self.dependencies.iter().chain([&self.addr]) {
+            all.remove(known);
+        }
         if !all.is_empty() {
             all.extend(self.extras.also_uses.drain(..));
             self.extras.also_uses.extend(all);
@@ -472,7 +473,7 @@ impl Record {
             .put("schema_version", self.schema_version)
             .put("attributes", self.attributes.value())
             .put_some("private", self.extras.private.as_ref())
-            .put("dependencies", dependency_texts(&self.dependencies))
+            .put("dependencies", Value::Null)
             .put("config_hash", self.config_hash.as_str());
         self.extras
             .provider_config
@@ -489,7 +490,7 @@ impl Record {
         if let Some(rest) = &self.extras.rest {
             out.put_rest(rest);
         }
-        out.text()
+        out.text_with("dependencies", &dependency_texts(&self.dependencies))
     }
 
     fn put_later_fields(&self, out: &mut Writer) {
@@ -690,8 +691,8 @@ impl Deposed {
     }
 }
 
-fn dependency_texts(dependencies: &[Address]) -> Vec<String> {
-    let mut texts: Vec<String> = dependencies.iter().map(Address::to_string).collect();
+fn dependency_texts(dependencies: &[Address]) -> Vec<&str> {
+    let mut texts = Vec::from_iter(dependencies.iter().map(Address::as_str));
     texts.sort();
     texts.dedup();
     texts

@@ -71,19 +71,29 @@ impl Graph {
             ..Self::default()
         };
 
+        // The instances of a block often have the same list, which is looked up only once.
         let mut edges = Vec::new();
+        let mut last: Option<D> = None;
         for (node, dependencies) in dependency_lists.into_iter().enumerate() {
-            edges.extend(
-                dependencies
-                    .into_iter()
-                    .filter_map(|address| graph.node_or_group(address)),
-            );
-            edges.sort_unstable();
-            edges.dedup();
-            graph
-                .upstream
-                .push(edges.drain(..).filter(|dependency| *dependency != node));
+            let previous = last.replace(dependencies.clone());
+            if previous.is_none_or(|it| it.into_iter().ne(dependencies.clone())) {
+                edges.clear();
+                edges.extend(
+                    dependencies
+                        .into_iter()
+                        .filter_map(|it| graph.node_or_group(it)),
+                );
+                edges.sort_unstable();
+                edges.dedup();
+            }
+
+            let others = edges
+                .iter()
+                .copied()
+                .filter(|dependency| *dependency != node);
+            graph.upstream.push(others);
         }
+        edges.clear();
 
         let members = Groups::among(groups.iter().copied()).members(&graph.addresses[..nodes]);
         for group in groups {

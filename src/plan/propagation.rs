@@ -14,6 +14,10 @@ use crate::order::edges::Edges;
 use crate::order::{Graph, StepOrder};
 use std::collections::VecDeque;
 
+/// The number of messages after which a node gets only one that tells it more. If many nodes read
+/// many others, the rest would cost more than their plans.
+const MAX_MESSAGES: u8 = 32;
+
 /// The progress of a plan or an apply along its edges. Nodes are identified by their index.
 pub struct Propagation<'a> {
     dependencies: &'a Edges,
@@ -74,10 +78,10 @@ impl<'a> Propagation<'a> {
 
                 // This dependency won't be visited again, so its last outcome stands.
                 let sent = self.nodes[from].sent;
-                progress.received = progress.received.max(sent);
-                if sent == Status::Changed && to < self.first_group {
+                if sent == Status::Changed && to < self.first_group && progress.admits(sent) {
                     messages.push(Message::about_all(from, to));
                 }
+                progress.received = progress.received.max(sent);
             }
 
             if progress.pending == 0 {
@@ -183,7 +187,7 @@ impl<'a> Propagation<'a> {
 
         let mut messages = Vec::new();
         for &to in &self.dependents[from] {
-            if to >= self.first_group {
+            if to >= self.first_group || self.nodes[to].has_heard_enough(Status::Changed) {
                 self.receive(to, status);
                 continue;
             }
@@ -196,8 +200,8 @@ impl<'a> Propagation<'a> {
                 _ => status,
             };
 
+            messages.extend(message.filter(|_| self.nodes[to].admits(received)));
             self.receive(to, received);
-            messages.extend(message);
         }
         messages
     }
@@ -320,4 +324,20 @@ struct NodeProgress {
     received: Status,
     /// The summary of its own last outcome, for later passes that do not include it.
     sent: Status,
+    /// The number of messages that it has got, up to [`MAX_MESSAGES`].
+    messages: u8,
+}
+
+impl NodeProgress {
+    /// Returns true if it has had many messages, and one with this status would tell it no more.
+    fn has_heard_enough(&self, status: Status) -> bool {
+        self.messages == MAX_MESSAGES && self.received >= status
+    }
+
+    /// Counts a message. Returns false if it need not be sent.
+    fn admits(&mut self, status: Status) -> bool {
+        let is_needed = !self.has_heard_enough(status);
+        self.messages = MAX_MESSAGES.min(self.messages + 1);
+        is_needed
+    }
 }

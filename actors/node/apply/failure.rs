@@ -101,7 +101,7 @@ impl Run<'_> {
 
         let change = &self.work.target.change;
         if change.action == Action::Update {
-            let used = self.context.graph.with_indirect(&change.dependencies);
+            let used = self.context.graph.with_indirect(change.dependencies.iter());
             record.add_uses(used.into_iter().cloned());
         }
         Some(record)

@@ -75,7 +75,7 @@ impl ApplyRun<'_> {
             let used = self
                 .context
                 .graph
-                .with_indirect(&target.change.dependencies);
+                .with_indirect(target.change.dependencies.iter());
             edges.will_use.extend(used.into_iter().cloned());
         }
         edges

@@ -55,7 +55,7 @@ impl SideEffects {
                 && node.own_age
                 && *node.age != Age::Always
                 && !graph
-                    .with_indirect(&node.dependencies)
+                    .with_indirect(node.dependencies.iter())
                     .is_disjoint(&changed)
             {
                 found.aged.insert(node.decl.address.clone());

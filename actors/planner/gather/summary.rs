@@ -163,16 +163,16 @@ pub(super) fn scoped_reads(
             .is_some_and(|it| it.is_pending())
     };
     let changed = results.entries.indexes().filter(is_change);
-    // Many nodes may have the same inputs, and `from_iter` would first list them all.
-    let mut read = BTreeSet::new();
-    read.extend(changed.flat_map(|index| graph.inputs(index).chain([index])));
+    let mut is_needed = vec![false; graph.nodes.len()];
+    for index in changed.flat_map(|index| graph.inputs(index).chain([index])) {
+        is_needed[index] = true;
+    }
+
     let is_due =
         |index: &usize| graph.nodes[*index].own_age && results.is_read(graph.graph.address(*index));
-    read.extend((0..graph.nodes.len()).filter(is_due));
+    let read = (0..graph.nodes.len()).filter(|index| is_needed[*index] || is_due(index));
 
-    let declared = read
-        .into_iter()
-        .filter_map(|index| results.records.at(index));
+    let declared = read.filter_map(|index| results.records.at(index));
     let records = declared.chain(results.records.undeclared());
     Some(
         records

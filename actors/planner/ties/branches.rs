@@ -43,7 +43,7 @@ impl TieSearch<'_> {
 
         let foreign = self.results.foreign.keys().filter_map(|it| graph.index(it));
         let with_inputs = |index: usize| {
-            let inputs = graph.with_indirect(&graph.nodes[index].dependencies);
+            let inputs = graph.with_indirect(graph.nodes[index].dependencies.iter());
             let inputs = Vec::from_iter(inputs.into_iter().filter_map(|it| changes.get(it)));
             (!inputs.is_empty()).then_some((index, inputs))
         };

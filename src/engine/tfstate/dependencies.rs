@@ -39,7 +39,12 @@ impl<'a> BlockGraph<'a> {
             ancestors: None,
         };
         let used = |records: &Vec<&Record>| {
-            graph.indexes(BTreeSet::from_iter(records.iter().flat_map(|it| it.used())))
+            // The instances of a block often use the same, which may be very many.
+            let mut used = BTreeSet::new();
+            for alike in records.chunk_by(|one, other| one.used().eq(other.used())) {
+                used.extend(alike[0].used());
+            }
+            graph.indexes(used)
         };
         graph.edges = by_block.values().map(used).collect();
 

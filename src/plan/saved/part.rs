@@ -4,7 +4,7 @@ use super::SavedPlanData;
 use crate::usage::UsageGraph;
 use crate::{Action, Change, Plan};
 use pravo_model::{Address, Mode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// The changes that the user selected.
 #[derive(Clone, Debug)]
@@ -73,14 +73,14 @@ pub fn closure<'a>(
     edges: &'a BTreeMap<Address, impl AsRef<[Address]>>,
 ) -> Nodes<'a> {
     let mut open: Vec<&Address> = found.iter().copied().collect();
+
+    // Many nodes may share one list, which is followed only once.
+    let mut followed = HashSet::new();
     while let Some(node) = open.pop() {
-        open.extend(
-            edges
-                .get(node)
-                .into_iter()
-                .flat_map(AsRef::as_ref)
-                .filter(|next| found.insert(next)),
-        );
+        let list = edges.get(node).map_or(&[][..], AsRef::as_ref);
+        if followed.insert(list.as_ptr_range()) {
+            open.extend(list.iter().filter(|next| found.insert(next)));
+        }
     }
     found
 }

@@ -77,6 +77,22 @@ fn a_node_starts_at_its_first_message_and_plans_after_its_last() {
 }
 
 #[test]
+fn a_reader_of_many_changes_gets_only_the_first_messages() {
+    let specification = |note: &str| {
+        let hosts = (0..40).map(|n| format!("hosts: h{n}: T & {{note: \"{note}\"}};"));
+        let notes = (0..40).map(|n| format!("hosts.h{n}.note"));
+        let all = Vec::from_iter(notes).join(" + ");
+        format!("{} all: T & {{note: {all}}}", String::from_iter(hosts))
+    };
+    let estate = applied(&specification("one"));
+    edit(&estate, &specification("two"));
+
+    let log = graph_log(&estate, &["plan"]);
+    assert_eq!(starting_with(&log, "PlanNode node=all "), ["messages=32"]);
+    assert!(estate.ends(0, "plan").contains("41 to change"));
+}
+
+#[test]
 fn one_actor_applies_both_halves_of_a_replacement() {
     let estate = applied("a: T");
     estate.ends(0, "plan -replace a -out p");
