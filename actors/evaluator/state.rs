@@ -541,7 +541,7 @@ impl EvalState {
         self.nodes[index].waits = false;
         if graph.dependents_see(index) == NodeView::Object
             || node.ignored.is_empty()
-            || self.pending_upstream(index).is_empty()
+            || self.pending_upstream(index).next().is_none()
         {
             return Ok(object);
         }

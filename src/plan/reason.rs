@@ -32,7 +32,8 @@ pub enum Reason {
     OutputChanges(Box<ChangedOutput>),
     /// The configuration hash differs: recorded, now.
     SpecificationChanged(Box<str>, Box<str>),
-    /// The configuration holds unknown parts that come from these nodes.
+    /// The configuration holds unknown parts that come from these nodes. If they are more than
+    /// [`Reason::MAX_INPUTS`], the list may lack others.
     InputsUnknown(Vec<Address>),
     /// The configuration of a data source is known, but these dependencies have to change first.
     ChangesPending(Vec<Address>),
@@ -155,6 +156,10 @@ impl fmt::Display for ChangedOutput {
 }
 
 impl Reason {
+    /// The number of unknown inputs that a reason names. If many resources read many others, whole
+    /// lists would make a plan grow with the square of their number.
+    pub const MAX_INPUTS: usize = 20;
+
     /// Returns true if it only requires rewriting the record, without calling the provider.
     pub fn is_about_record(&self) -> bool {
         matches!(
@@ -320,6 +325,10 @@ impl Reason {
             Self::InputsUnknown(nodes) if nodes.is_empty() => f.write_str(INPUTS_UNKNOWN),
             Self::Tainted => f.write_str("it is tainted, because its create did not finish"),
             Self::SpecificationChanged(was, now) => text_changed(f, noun, was, now),
+            Self::InputsUnknown(nodes) if nodes.len() > Self::MAX_INPUTS => {
+                let named = spelt(&nodes[..Self::MAX_INPUTS]);
+                write!(f, "{INPUTS_UNKNOWN}: {named} and others")
+            }
             Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", spelt(nodes)),
             Self::ChangesPending(nodes) => write!(f, "{CHANGES_PENDING} {}", spelt(nodes)),
             Self::Triggered(by) => {

@@ -59,7 +59,7 @@ impl EvalState {
             _ => true,
         };
         self.record(index).is_some_and(is_as_applied)
-            && self.pending_upstream(index).is_empty()
+            && self.pending_upstream(index).next().is_none()
             && self.graph.inputs(index).all(is_as_recorded)
     }
 
@@ -89,10 +89,9 @@ impl EvalState {
         let import = self.import(index)?;
         let provider = self.provider(&node.decl.resource_type.provider_key)?;
         let record = self.record(index);
-        let waits_for = match (record, &hash) {
-            (Some(_), None) => self.pending_upstream(index),
-            _ => Vec::new(),
-        };
+        let waits_for = self.pending_upstream(index).take(Reason::MAX_INPUTS + 1);
+        let mut waits_for = Vec::from_iter(waits_for.cloned());
+        waits_for.sort();
         let declared = DeclaredNode {
             triggers: Some(&triggers),
             ..declared_node(&graph, index, record, hash.as_deref(), &waits_for)
@@ -406,7 +405,7 @@ impl EvalState {
 
     /// Returns the nodes whose changes keep a data source from being read now.
     fn awaited_changes(&self, index: usize, hash: Option<&str>) -> Vec<Address> {
-        let mut pending = self.pending_upstream(index);
+        let mut pending = Vec::from_iter(self.pending_upstream(index).cloned());
         pending.extend(self.pending_members(index));
         pending.sort();
         pending.dedup();
@@ -449,16 +448,14 @@ impl EvalState {
         all.filter(is_removed).cloned().collect()
     }
 
-    /// Returns the direct dependencies that an apply has to change first, sorted.
-    pub(super) fn pending_upstream(&self, index: usize) -> Vec<Address> {
+    /// Returns the direct dependencies that an apply has to change first.
+    pub(super) fn pending_upstream(&self, index: usize) -> impl Iterator<Item = &Address> {
         let upstream = self.graph.graph.upstream(index);
         let is_pending = |node: &NodeEvalState| node.is_pending() || node.waits;
-        let pending = upstream.iter().filter(|up| is_pending(&self.nodes[**up]));
-        let mut addresses: Vec<Address> = pending
-            .map(|up| self.graph.graph.address(*up).clone())
-            .collect();
-        addresses.sort();
-        addresses
+        let pending = upstream
+            .iter()
+            .filter(move |up| is_pending(&self.nodes[**up]));
+        pending.map(|up| self.graph.graph.address(*up))
     }
 }
 

@@ -132,7 +132,8 @@ impl EvalState {
                     .filter_map(|it| Some((it, planned_source(it)?))),
             );
 
-            let sources = tested.iter().flat_map(|(it, _)| &it.sources);
+            let alike = tested.chunk_by(|(one, _), (other, _)| one.sources == other.sources);
+            let sources = alike.flat_map(|it| &it[0].0.sources);
             let earlier = sources.filter(|it| passes[it] != pass);
             let readers = tested.iter().map(|(it, _)| it.index);
             let configs = self.configs_with(question, earlier, readers)?;

@@ -65,6 +65,11 @@ impl TieSearch<'_> {
                 .iter()
                 .flat_map(|it| &it.reasons)
                 .find_map(|it| match it {
+                    // A long list is not complete, so any dependency may be such an input.
+                    Reason::InputsUnknown(inputs) if inputs.len() > Reason::MAX_INPUTS => {
+                        let mut all = graph.dependencies_of(change.address).iter();
+                        all.find_map(answer_of)
+                    }
                     Reason::InputsUnknown(inputs) => inputs.iter().find_map(answer_of),
                     _ => None,
                 });

@@ -93,6 +93,17 @@ fn a_reader_of_many_changes_gets_only_the_first_messages() {
 }
 
 #[test]
+fn a_reason_names_only_the_first_of_many_unknown_inputs() {
+    let hosts = String::from_iter((10..50).map(|n| format!("hosts: h{n}: T;")));
+    let ids = Vec::from_iter((10..50).map(|n| format!("hosts.h{n}.id"))).join(" + ");
+    let estate = applied(&format!("{hosts} all: T & {{note: {ids}}}"));
+
+    let replaced = Vec::from_iter((10..50).map(|n| format!("hosts.h{n}"))).join(",");
+    let why = estate.ends(0, &format!("why all -replace {replaced}"));
+    assert!(why.contains("hosts.h28, hosts.h29 and others"), "{why}");
+}
+
+#[test]
 fn one_actor_applies_both_halves_of_a_replacement() {
     let estate = applied("a: T");
     estate.ends(0, "plan -replace a -out p");
