@@ -60,7 +60,7 @@ export async function the_focus_goes_to_the_details_and_back(root) {
         const row = `${list} [data-key="resource ${name}"]`;
         await page.press(row, "Enter");
         await shows(page, "#inspector:focus h2", name);
-        await isInView(page, "#inspector h2");
+        await isInView(page, "#inspector h2 code");
 
         await page.locator("#inspector > :last-child").evaluate((last) => last.scrollIntoView(false));
         await page.keyboard.press("Escape");
@@ -76,7 +76,7 @@ export async function the_focus_goes_to_the_details_and_back(root) {
   for (const name of ["nodes[1]", "nodes[2]"]) {
     await page.click(`#list [data-key="resource ${name}"]`);
     await shows(page, "#inspector h2", name);
-    await isInView(page, "#inspector h2");
+    await isInView(page, "#inspector h2 code");
     await page.locator("#inspector > :last-child").evaluate((last) => last.scrollIntoView(false));
   }
 }

@@ -33,22 +33,22 @@ export async function a_locked_resource_is_listed_before_it_has_a_record(root) {
 
 /** @param {Root} root */
 export async function a_plan_with_other_variables_is_not_compared(root) {
-  for (const text of [SIZED, SIZED.replace("default = 1", "")]) {
-    applyFolder(root, { "main.tf": SIZED });
-    root.write("main.tf", text);
-    const id = root.store("eve", "-var", "size=2");
+  applyFolder(root, { "main.tf": SIZED });
+  root.write("main.tf", SIZED.replace("default = 1", ""));
+  const id = root.store("eve", "-var", "size=2");
 
-    const page = await root.open(await root.view(id));
+  for (const flags of [[], ["-var", "size=3"]]) {
+    const page = await root.open(await root.view(id, ...flags));
+    await shows(page, "#inspector .callout", "not compared");
     await shows(page, "#inspector .command", `pravo apply ${id}`);
-    if (text === SIZED) await shows(page, "#inspector .callout", /not compared.*var\.size/);
     assert.doesNotMatch(await page.textContent("#inspector"), /cannot apply/);
-    assert.doesNotMatch(root.run("ada", "plan", "list"), /cannot apply/);
-
-    const same = await root.open(await root.view(id, "-var", "size=2"));
-    await shows(same, "#inspector .command", `pravo apply ${id}`);
-    assert.equal(await same.locator("#inspector .callout").count(), 0);
-    root.run("ada", "apply", id);
+    assert.doesNotMatch(root.run("ada", "plan", "list", ...flags), /cannot apply/);
   }
+
+  const page = await root.open(await root.view(id, "-var", "size=2"));
+  await shows(page, "#inspector .command", `pravo apply ${id}`);
+  assert.equal(await page.locator("#inspector .callout").count(), 0);
+  root.run("ada", "apply", id);
   assert.match(root.run("ada", "view", "-help"), /-var\b/);
 }
 

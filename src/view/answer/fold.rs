@@ -138,7 +138,17 @@ pub(super) fn fold_by_module<'a>(
     if all.members.len() <= most || calls.len() + others.len().min(1) > most {
         return fold(all.members, most, kind_of);
     }
-    calls.extend(fold(others, most - calls.len(), kind_of));
+
+    // Beside the calls, one box for a large block says more than some of its instances and a rest.
+    let mut parts = fold(others, most - calls.len(), kind_of);
+    if let Some(rest) = parts.last().filter(|it| it.is_rest && !it.under.is_empty())
+        && !calls.is_empty()
+    {
+        let under = rest.under;
+        let members = parts.into_iter().flat_map(|it| it.members);
+        parts = vec![Part::new(members.collect(), under)];
+    }
+    calls.extend(parts);
     calls
 }
 

@@ -92,7 +92,7 @@ function verdicts(stored) {
     demand && callout(missing ? "warning" : "good", approvals),
     approvedBy.length > 0 && callout("good", `Approved by ${approvedBy.join(", ")}.`),
     difference && !conflicts.total && callout("warning", `This checkout cannot apply it: ${difference}`),
-    !differences && notCompared(otherInputs[0] ?? "its files could not be loaded"),
+    !differences && notCompared(otherInputs[0] ?? "it cannot be loaded as it is. The warning above says why."),
   ];
 }
 
