@@ -75,7 +75,8 @@ fn rows(sizes: &[Point]) -> (Vec<Point>, Point) {
     let (mut offsets, mut x, mut top) = (Vec::new(), 0.0, 0.0);
     let (mut right, mut bottom) = (0.0_f64, 0.0_f64);
     for &(width, height) in sizes {
-        if x + width > limit {
+        // A rectangle stays in its row if most of it fits, or else wide ones would form one column.
+        if x + width / 2.0 > limit {
             (x, top) = (0.0, bottom + MARGIN);
         }
         offsets.push((x + MARGIN, top + MARGIN));
