@@ -2,11 +2,11 @@
 
 use super::{Activity, Plans, Resources, ShownPlan, Snapshot};
 use pravo_engine::state::Stamp;
-use pravo_engine::{Diagnostic, Error, Event, Project, Severity, State};
+use pravo_engine::{Diagnostic, Error, Event, FileStatus, Project, Severity, State};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// The interval at which everything is read again. The stamp does not show manual edits, or expiry.
 const REOPEN_AFTER: Duration = Duration::from_secs(60);
@@ -20,6 +20,8 @@ pub(crate) struct Loader {
     /// The workspace that was selected when the root was first seen as a Terraform folder.
     workspace: Option<String>,
     plan_file: Option<PathBuf>,
+    /// The time of its last change when it was read. An apply marks the file after its last write.
+    file_time: Option<SystemTime>,
     warnings: Receiver<Diagnostic>,
     /// When the state is opened again.
     reopen_at: Instant,
@@ -47,6 +49,7 @@ impl Loader {
             workspace: current_workspace(&project),
             project,
             plan_file,
+            file_time: None,
             warnings,
             reopen_at: Instant::now(),
             opening_problems: Vec::new(),
@@ -73,10 +76,15 @@ impl Loader {
         } else {
             Some(self.stamp.as_ref().and(last.state.clone())?)
         };
+        let file_time = self.plan_file.as_ref().and_then(|path| {
+            let metadata = self.project.root().join(path).metadata().ok()?;
+            metadata.modified().ok()
+        });
+
         let mut errors = Vec::new();
         match state.map(|state| state.stamp().map(|stamp| (state, stamp))) {
             Some(Ok((state, stamp))) => {
-                let is_same = self.stamp.as_ref() == Some(&stamp);
+                let is_same = self.stamp.as_ref() == Some(&stamp) && self.file_time == file_time;
                 if is_same && !reopens && !last.activity.is_busy() {
                     return None;
                 }
@@ -91,8 +99,9 @@ impl Loader {
         next.workspace = self.workspace.clone();
 
         // An apply marks its progress in the file, and any other apply may make it stale.
+        self.file_time = file_time;
         if let Some(path) = &self.plan_file {
-            match read_file(&self.pinned(), path) {
+            match read_file(&self.pinned(), path, &next.activity) {
                 Ok(plan) => next.plans = next.plans.with_file(plan),
                 Err(error) => errors.push(error),
             }
@@ -174,12 +183,18 @@ fn current_workspace(project: &Project) -> Option<String> {
     folder.workspaces().current().ok()
 }
 
-fn read_file(project: &Project, path: &Path) -> Result<ShownPlan, Error> {
+fn read_file(project: &Project, path: &Path, activity: &Activity) -> Result<ShownPlan, Error> {
     let document = project.saved_plan(path)?.into_document();
-    let status = project.status_of_file(&document);
+    let status = match project.status_of_file(&document) {
+        // The records may have changed because this very plan is being applied.
+        Ok(FileStatus::Stale(_)) if activity.running().next().is_some() => {
+            Err("an apply is running".to_owned())
+        }
+        status => status.map_err(|error| error.to_string()),
+    };
 
     let mut plan = ShownPlan::given(document);
-    plan.file_status = Some(status.map_err(|error| error.to_string()));
+    plan.file_status = Some(status);
     Ok(plan)
 }
 
