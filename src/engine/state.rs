@@ -60,11 +60,14 @@ impl Project {
     pub fn state(&self) -> Result<State, Error> {
         let context = Context::begin(self);
         let (settings, specification_error) = context.kind.settings(&context)?;
+        let found = context.find_state(&settings, StateAccess::Show, false)?;
+        let stored = found.stored().clone();
         let OpenedState { state, seal, .. } =
-            context.open_root(&settings, StateAccess::Show, None)?;
+            context.open_found(found, &settings, StateAccess::Show, None)?;
 
         Ok(State {
             state,
+            stored,
             seal,
             recent: TransactionId::bound(context.now(), RECENT),
             locker: OnceLock::new(),
@@ -77,7 +80,10 @@ impl Project {
 
 /// The state of a project. Each call reads what it holds at that moment.
 pub struct State {
+    /// The records and outputs. They are a copy in memory while Terraform's file is newer.
     state: pravo_store::State,
+    /// The state as it is stored, which alone has the log, the locks and the stored plans.
+    stored: pravo_store::State,
     /// The start of the part of the log that a [`Stamp`] covers.
     recent: String,
     seal: Option<Arc<Sealed>>,
@@ -148,7 +154,7 @@ impl State {
 
     /// Returns the location of the state, as messages name it.
     pub fn location(&self) -> &str {
-        self.state.location()
+        self.stored.location()
     }
 
     /// Returns the time by the clock of the state.
@@ -184,9 +190,9 @@ impl State {
     pub fn stamp(&self) -> Result<Stamp, Error> {
         self.context.wait(async {
             Ok::<_, Error>(Stamp {
-                transactions: self.state.transaction_ids_after(&self.recent).await?,
-                locks: self.state.keys("locks/", ".lock").await?,
-                plans: self.state.plan_versions().await?,
+                transactions: self.stored.transaction_ids_after(&self.recent).await?,
+                locks: self.stored.keys("locks/", ".lock").await?,
+                plans: self.stored.plan_versions().await?,
             })
         })
     }
@@ -275,7 +281,7 @@ impl State {
 
     fn locker(&self) -> &Locker {
         self.locker
-            .get_or_init(|| self.context.locker(self.state.clone()))
+            .get_or_init(|| self.context.locker(self.stored.clone()))
     }
 }
 

@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { SHOP, apply, applyFolder, declare, gate } from "./estates.js";
 import { box, draws, isAccessible, shows } from "./harness.js";
 
@@ -72,6 +73,12 @@ export async function the_viewer_keeps_its_workspace(root) {
   const other = await root.open(await root.view());
   await shows(other, "#title", "workspace other");
   await shows(other, "#canvas", "The state has no resources yet.");
+
+  const planned = await root.open(await root.view(root.store("eve")));
+  await shows(planned, "#inspector .command", "pravo -workspace other apply");
+  root.run("ada", "workspace", "select", "default");
+  root.run("ada", ...(await planned.textContent("#inspector .command code")).split(" ").slice(1));
+  await shows(planned, "#counts", "2 resources");
 }
 
 /** @param {Root} root */
@@ -96,6 +103,39 @@ export async function a_plan_file_becomes_stale_or_applied(root) {
   assert.equal(await page.locator("#inspector .command").count(), 0);
   assert.throws(() => root.run("ada", "apply", "next.plan"), /saved plan is stale/);
   await isAccessible(page);
+}
+
+/** @param {Root} root */
+export async function a_plan_file_is_not_stale_during_its_own_apply(root) {
+  apply(root, SHOP);
+  const edited = SHOP.replace("shop.example", "store.example");
+  declare(root, `${edited}\n${gate("dns.output")}`);
+  root.run("ada", "plan", "-out", "next.plan");
+  const page = await root.open(await root.view("next.plan"));
+
+  const exit = once(root.start("apply", "next.plan"), "exit");
+  await page.waitForSelector(`${box("dns")}.done`);
+  await shows(page, "#inspector .callout", "being applied");
+  root.write("open", "");
+  assert.deepEqual(await exit, [0, null]);
+  await shows(page, "#inspector .pill", "applied");
+}
+
+/** @param {Root} root */
+export async function plans_and_the_log_stay_while_terraforms_file_is_newer(root) {
+  applyFolder(root, { "main.tf": SIZED });
+  const id = root.store("eve", "-var", "size=2");
+  const file = JSON.parse(readFileSync(`${root.dir}/terraform.tfstate`, "utf8"));
+  file.serial += 1;
+  file.resources.pop();
+  root.write("terraform.tfstate", JSON.stringify(file));
+
+  const page = await root.open(await root.view(id));
+  await shows(page, "#counts", "1 resource");
+  await shows(page, "#inspector h2", id);
+  await page.click('#tabs [data-key="Log"]');
+  await shows(page, "#list .card", "2 added");
+  assert.doesNotMatch(await page.textContent("#list"), /import/);
 }
 
 /** @param {Root} root */

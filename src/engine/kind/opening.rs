@@ -70,6 +70,13 @@ pub(crate) struct OpenedState {
     pub(crate) is_temporary: bool,
 }
 
+impl FoundState {
+    /// Returns the state as it is stored.
+    pub(crate) fn stored(&self) -> &State {
+        &self.stored.state
+    }
+}
+
 impl OpenedState {
     /// Returns a state that lasts.
     pub(crate) fn stored(state: State, seal: Option<Arc<Sealed>>) -> Self {

@@ -37,7 +37,15 @@ impl Project {
         let context = &context.as_planned(&plan.saved);
         workspace::refuse_other_selection(context)?;
 
-        let specification = super::load(context, &plan.saved)?;
+        let specification = match super::load(context, &plan.saved) {
+            Err(Error::Stale(errors)) => {
+                let causes = errors.iter().flat_map(|it| it.causes());
+                return Ok(FileStatus::Stale(
+                    causes.map(|it| it.summary.clone()).collect(),
+                ));
+            }
+            loaded => loaded?,
+        };
         let (settings, declared) = (specification.settings(), specification.declarations());
         let opened = context.open_root(settings, StateAccess::Plan, Some(declared))?;
         let state = &opened.state;

@@ -102,7 +102,7 @@ impl State {
     /// # Errors
     /// Fails if they can't be listed.
     pub fn locks(&self) -> Result<Listing<Lock>, Error> {
-        Ok(self.with_standing(self.context.wait(self.state.list_locks())?))
+        Ok(self.with_standing(self.context.wait(self.stored.list_locks())?))
     }
 
     /// Returns the lock on Terraform's state file, if jobs of this state hold it.
@@ -110,7 +110,7 @@ impl State {
     /// # Errors
     /// Fails if their list can't be read.
     pub fn tfstate_lock(&self) -> Result<Option<TfstateLock>, Error> {
-        let list = self.context.wait(self.state.shared_lock())?;
+        let list = self.context.wait(self.stored.shared_lock())?;
         Ok(list.map(|it| TfstateLock {
             holders: it.holders(),
             id: it.id,

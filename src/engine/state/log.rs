@@ -49,7 +49,7 @@ impl State {
         while wanted < limit {
             // The batches double, so a rare kind of transaction takes few rounds.
             let count = log.found.len().max(limit - wanted);
-            let ids = self.context.wait(cursor.next_ids(&self.state, count))?;
+            let ids = self.context.wait(cursor.next_ids(&self.stored, count))?;
             let batch = self.read_transactions(&ids, None)?;
 
             wanted += batch.found.iter().filter(|it| is_wanted(it)).count();
@@ -108,7 +108,7 @@ impl State {
             let mut cursor = LogCursor::new(self.now());
             let ids = self
                 .context
-                .wait(cursor.next_ids(&self.state, MAX_TRANSACTIONS))?;
+                .wait(cursor.next_ids(&self.stored, MAX_TRANSACTIONS))?;
             return Ok((ids, cursor.older()));
         };
 
@@ -117,7 +117,9 @@ impl State {
         } else {
             ""
         };
-        let mut ids = self.context.wait(self.state.transaction_ids_after(start))?;
+        let mut ids = self
+            .context
+            .wait(self.stored.transaction_ids_after(start))?;
         let older = last.older + ids.len().saturating_sub(MAX_TRANSACTIONS);
         ids.truncate(MAX_TRANSACTIONS);
         Ok((ids, older))
@@ -131,7 +133,7 @@ impl State {
     ) -> Result<Listing<Transaction>, Error> {
         let log = self
             .context
-            .wait(async { Ok::<_, Error>(self.state.some_transactions(ids).await) })?;
+            .wait(async { Ok::<_, Error>(self.stored.some_transactions(ids).await) })?;
 
         let mut surveyed = Vec::new();
         if locks.is_none() && log.found.iter().any(|it| it.status == Status::Running) {
@@ -140,7 +142,7 @@ impl State {
         let locks = locks.unwrap_or(&surveyed);
 
         Ok(Listing::of(log, |mut logged| {
-            if !self.state.is_sealed() {
+            if !self.stored.is_sealed() {
                 // Anybody can write a name into a clear log.
                 logged.signer = None;
             }

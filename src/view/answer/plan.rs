@@ -129,13 +129,24 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         "warnings": warnings,
         "satisfied": verdict.satisfied,
         "overlaps": Vec::from_iter(overlaps),
-        "commands": commands(shown),
+        "commands": commands(scope.snapshot, shown),
     }))
 }
 
+/// Returns `pravo` with the flags that reach the root and the workspace which the viewer shows.
+fn program(snapshot: &Snapshot) -> String {
+    let mut words = vec!["pravo".to_owned()];
+    words.extend(snapshot.spelling.command_hints.root.clone());
+
+    let workspace = snapshot.workspace.iter().filter(|it| *it != "default");
+    words.extend(workspace.map(|it| format!("-workspace {}", shell_word(it))));
+    words.join(" ")
+}
+
 /// Returns the commands that take a plan further, each with a label.
-fn commands(plan: &ShownPlan) -> Vec<Value> {
-    let entry = |label: &str, text: String| json!({"label": label, "text": text});
+fn commands(snapshot: &Snapshot, plan: &ShownPlan) -> Vec<Value> {
+    let program = program(snapshot);
+    let entry = |label: &str, text: String| json!({"label": label, "text": text.replacen("pravo", &program, 1)});
     let Some(review) = &plan.review else {
         if matches!(
             plan.file_status,

@@ -85,9 +85,8 @@ impl<'a> Scope<'a> {
         let transactions = match question.txn.as_str() {
             // The progress of another apply would hide the changes of the plan.
             "" => {
-                let is_shown = |it: &&Transaction| {
-                    plan.is_none_or(|(plan, _)| it.plan() == Some(plan.id.as_str()))
-                };
+                let is_shown =
+                    |it: &&Transaction| plan.is_none_or(|(_, changes)| it.applies(&changes.plan));
                 activity.running().filter(is_shown).collect()
             }
             id => vec![

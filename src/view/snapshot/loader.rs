@@ -186,9 +186,9 @@ fn current_workspace(project: &Project) -> Option<String> {
 fn read_file(project: &Project, path: &Path, activity: &Activity) -> Result<ShownPlan, Error> {
     let document = project.saved_plan(path)?.into_document();
     let status = match project.status_of_file(&document) {
-        // The records may have changed because this very plan is being applied.
-        Ok(FileStatus::Stale(_)) if activity.running().next().is_some() => {
-            Err("an apply is running".to_owned())
+        // Until it has marked the file, its own apply looks like the work of others.
+        Ok(FileStatus::Stale(_)) if activity.running().any(|it| it.applies(&document)) => {
+            Err("it is being applied".to_owned())
         }
         status => status.map_err(|error| error.to_string()),
     };

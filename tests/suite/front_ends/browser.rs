@@ -39,6 +39,8 @@ scenarios![
     a_plan_with_other_variables_is_not_compared,
     the_viewer_keeps_its_workspace,
     a_plan_file_becomes_stale_or_applied,
+    a_plan_file_is_not_stale_during_its_own_apply,
+    plans_and_the_log_stay_while_terraforms_file_is_newer,
     a_search_in_a_group_offers_to_search_everywhere,
     a_plan_keeps_its_signs_during_another_apply,
     the_log_shows_a_destroy_and_follows_moves,

@@ -1,5 +1,6 @@
 //! One transaction of the log, as the library shows it.
 
+use crate::document::PlanDocument;
 use pravo_model::transaction::Commit;
 use pravo_model::{Action, Address, Holder, Status, Time, TouchedNode, TransactionId};
 use serde_json::Value;
@@ -147,6 +148,12 @@ impl Transaction {
     /// Returns the ID or digest of the plan that it applied.
     pub fn plan(&self) -> Option<&str> {
         self.logged.plan.as_deref()
+    }
+
+    /// Returns true if it applies this saved or stored plan, or a part of it.
+    pub fn applies(&self, plan: &PlanDocument) -> bool {
+        let digest = self.logged.plan_digest.as_ref();
+        digest.is_some_and(|it| *it == plan.plan().digest())
     }
 
     /// Returns the names of those who approved that plan.
