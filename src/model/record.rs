@@ -23,6 +23,7 @@ pub use sparse_box::{SharedDefault, SparseBox};
 use crate::branch::BranchNote;
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
+use ecow::EcoVec;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -223,7 +224,7 @@ pub struct RecordExtras {
     pub deposed: Vec<Deposed>,
     /// The nodes beyond its dependencies that the object may use, sorted: those that it read
     /// through data sources, and those on either side of an update that failed.
-    pub also_uses: Vec<Address>,
+    pub also_uses: EcoVec<Address>,
     /// The digest of each value of `replace_triggered_by` at the last apply, by name.
     pub triggers: BTreeMap<String, String>,
     /// The import id, which is kept until an apply writes the record. It is empty if the id is a
@@ -271,7 +272,7 @@ impl SharedDefault for RecordExtras {
         drifted_at: None,
         drifted_in: Vec::new(),
         deposed: Vec::new(),
-        also_uses: Vec::new(),
+        also_uses: EcoVec::new(),
         triggers: BTreeMap::new(),
         imported: None,
         is_planned_import: false,
@@ -421,8 +422,8 @@ impl Record {
             all.remove(known);
         }
         if !all.is_empty() {
-            all.extend(self.extras.also_uses.drain(..));
-            self.extras.also_uses.extend(all);
+            all.extend(self.extras.also_uses.iter().cloned());
+            self.extras.also_uses = shared_list::uses(all);
         }
     }
 
@@ -629,7 +630,7 @@ impl RecordExtras {
             drifted_at,
             drifted_in: drifted_in.unwrap_or_default(),
             deposed: deposed.collect::<Result<_, _>>()?,
-            also_uses: parse_addresses(fields.optional("also_uses")?)?.into(),
+            also_uses: shared_list::uses(parse_addresses(fields.optional("also_uses")?)?),
             triggers: fields.optional("replace_triggered_by")?.unwrap_or_default(),
             imported: fields.optional("imported_id")?,
             is_planned_import: fields.optional("planned_import")?.unwrap_or_default(),

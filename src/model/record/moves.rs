@@ -168,7 +168,7 @@ impl MoveBatch {
         }
         let groups = Groups::among(record.used().map(|it| self.new_name(it)));
         if !record.extras.also_uses.is_empty() || !groups.is_empty() {
-            next.extras.also_uses = self.follow_beside(&groups, &record.extras.also_uses);
+            next.extras.also_uses = self.follow_beside(&groups, &record.extras.also_uses).into();
         }
         for (at, old) in record.extras.deposed.iter().enumerate() {
             let groups = Groups::among(old.dependencies.iter().map(|it| self.new_name(it)));

@@ -157,12 +157,9 @@ impl<'a> Entry<'a> {
             files: self.files.map(Into::into),
             identity: self.identity.map(|(text, _)| Attributes::restored(text)),
             identity_schema_version: self.identity.map(|(_, version)| version),
-            also_uses: self
-                .also_uses
-                .iter()
-                .copied()
-                .map(Address::restored)
-                .collect(),
+            also_uses: super::shared_list::uses(
+                self.also_uses.iter().copied().map(Address::restored),
+            ),
             ..RecordExtras::default()
         };
         Some(Record {

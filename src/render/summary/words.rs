@@ -6,7 +6,7 @@ use super::{Summary, blocks};
 use crate::plan::glyph;
 use crate::text::counted;
 use pravo_model::{Mode, Term};
-use pravo_plan::causes::{Link, OwnCause, Through};
+use pravo_plan::causes::{Link, MAX_LINKS, OwnCause, Through};
 use pravo_plan::{Action, Change, ReadKind};
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -223,7 +223,17 @@ impl Summary<'_> {
 
         let others = by_key(others.map(|it| (it, ())));
         let names = Vec::from_iter(others.iter().map(|(index, _)| self.address(*index)));
-        (!names.is_empty()).then(|| Phrase::of("also affected by ").some_of(&names, 1))
+        let phrase = Phrase::of("also affected by ");
+
+        // A change keeps only its first causes, so the others can't be counted.
+        let is_cut = |member: &usize| self.causes.links(*member).count() == MAX_LINKS;
+        match &names[..] {
+            [] => None,
+            [first, _, ..] if members.iter().any(is_cut) => {
+                Some(phrase.quoted(first).words(" and others"))
+            }
+            _ => Some(phrase.some_of(&names, 1)),
+        }
     }
 }
 
