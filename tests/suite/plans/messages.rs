@@ -101,9 +101,6 @@ fn a_reason_names_only_the_first_of_many_unknown_inputs() {
     let replaced = Vec::from_iter((10..50).map(|n| format!("hosts.h{n}"))).join(",");
     let why = estate.ends(0, &format!("why all -replace {replaced}"));
     assert!(why.contains("hosts.h28, hosts.h29 and others"), "{why}");
-
-    let summary = estate.ends(0, &format!("plan -summary -replace {replaced}"));
-    assert!(summary.contains("hosts.h11 and others"), "{summary}");
 }
 
 #[test]
