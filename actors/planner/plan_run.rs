@@ -184,6 +184,8 @@ impl<'a> PlanRun<'a> {
         is_whole: bool,
         covers_all_nodes: bool,
     ) -> Result<Plan, RunError> {
+        self.refuse_unreadable_inputs()?;
+
         let deciding_values = self.deciding_values();
         let notes = self.check_notes().await?;
         let mut work = self.gather_work(Vec::new(), warnings).await?;

@@ -66,6 +66,37 @@ impl PlanRun<'_> {
         Ok(outside.cloned().collect())
     }
 
+    /// Fails if a change of a branch waits for values that only the work of others could give it.
+    pub(super) fn refuse_unreadable_inputs(&self) -> Result<(), RunError> {
+        let Some(branch) = &self.context.findings.branch else {
+            return Ok(());
+        };
+
+        let (graph, entries) = (&self.context.graph, &self.results.entries);
+        let is_unknown = |index: &usize| {
+            let entry = entries.get(*index);
+            entry.is_some_and(|it| it.planned_state.config_hash.is_none())
+        };
+        let readers = entries.indexes().filter(is_unknown);
+        let inputs = readers.flat_map(|it| graph.inputs(it));
+
+        let mut unreadable = BTreeSet::new();
+        unreadable.extend(inputs.map(|it| graph.graph.address(it)).filter(|input| {
+            self.results.foreign.contains_key(*input) && self.has_older_schema(input)
+        }));
+        self.refuse_conflicts(branch, unreadable)
+    }
+
+    /// Returns true if the record of a node gives no values until its provider has upgraded it,
+    /// which a plan does not do for a node that it leaves out.
+    pub(super) fn has_older_schema(&self, node: &Address) -> bool {
+        let graph = &self.context.graph;
+        let declared = graph.index(node).zip(self.results.records.get(node));
+        declared.is_some_and(|(index, record)| {
+            record.schema_version < graph.nodes[index].typed.schema.version
+        })
+    }
+
     /// Fails if a data source that the branch does not edit has read other files than before.
     pub(super) fn refuse_other_files(&self, plan: &Plan) -> Result<(), RunError> {
         let Some(branch) = &self.context.findings.branch else {

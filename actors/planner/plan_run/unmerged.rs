@@ -107,7 +107,8 @@ impl<'a> PlanRun<'a> {
         let (graph, records) = (&self.context.graph, &self.results.records);
         let is_declared = |it: &Address| !it.is_group() && graph.index(it).is_some();
         let is_deleted = records.get(node).is_some() && !is_declared(node);
-        is_deleted || !is_declared(needed) || records.get(needed).is_none()
+        let lacks_values = records.get(needed).is_none() || self.has_older_schema(needed);
+        is_deleted || !is_declared(needed) || lacks_values
     }
 
     fn is_resource(&self, address: &Address) -> bool {
