@@ -76,8 +76,10 @@ pub struct Triggers {
 struct Digest {
     /// `None` if only an apply makes it known.
     now: Option<String>,
-    /// For whole resources: the other digest that a record may have, and their last changes.
-    earlier: Option<(Option<String>, Vec<LastChange>)>,
+    /// For whole resources: the digest of their values, which a record may have instead.
+    of_values: Option<String>,
+    /// For whole resources: the last change of each.
+    last_changes: Vec<LastChange>,
 }
 
 impl Triggers {
@@ -112,14 +114,18 @@ impl Triggers {
             let was = recorded
                 .get(key)
                 .or_else(|| self.under_other_index(key, record));
-            let has_changed = match (was, recorded.get(name), &digest.earlier) {
-                (Some(was), ..) => digest.now.as_ref() != Some(was),
-                // An upgrade of the provider changes these values too.
-                (None, Some(was), Some((values, changes))) => {
-                    let is_later = |change: &LastChange| change.is_after(record.applied_at);
-                    values.as_ref() != Some(was) && changes.iter().any(is_later)
+            let differs = |now: &Option<String>, was| now.as_ref() != Some(was);
+            let has_changed = match (was, recorded.get(name)) {
+                // An import changes the digest too, although it changes no object.
+                (Some(was), _) if digest.last_changes.contains(&LastChange::Never) => {
+                    differs(&digest.now, was) && digest.has_change_after(record)
                 }
-                (None, ..) => false,
+                (Some(was), _) => differs(&digest.now, was),
+                // An upgrade of the provider changes these values too.
+                (None, Some(was)) => {
+                    differs(&digest.of_values, was) && digest.has_change_after(record)
+                }
+                (None, None) => false,
             };
             changed.extend(has_changed.then(|| name.to_owned()));
         }
@@ -184,7 +190,8 @@ impl Digest {
                 name.to_owned(),
                 Self {
                     now: digest(&value),
-                    earlier: None,
+                    of_values: None,
+                    last_changes: Vec::new(),
                 },
             ),
             Trigger::Nodes(nodes) => (format!("{name}{APPLIED}"), Self::of_nodes(nodes)),
@@ -203,12 +210,21 @@ impl Digest {
             stamps.sort();
             hash::sha256_hex(stamps.join(" ").as_bytes())
         });
-        let (objects, changes) = nodes
+        let (objects, last_changes) = nodes
             .into_iter()
             .map(|node| (node.object, node.last_change))
             .unzip();
-        let earlier = Some((digest(&Data::List(objects)), changes));
-        Self { now, earlier }
+        Self {
+            now,
+            of_values: digest(&Data::List(objects)),
+            last_changes,
+        }
+    }
+
+    /// Returns true if one of the whole resources may have changed since a record's object did.
+    fn has_change_after(&self, record: &Record) -> bool {
+        let mut changes = self.last_changes.iter();
+        changes.any(|change| change.is_after(record.applied_at))
     }
 }
 

@@ -19,7 +19,7 @@ mod workplace;
 
 use crate::support::judge::EXCLUSIONS;
 use crate::support::world::chosen_seeds;
-use play::{Outcome, play};
+use play::Outcome;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use script::Story;
@@ -158,7 +158,7 @@ fn each_script_passes_or_shows_the_open_bug_of_its_name() {
     for entry in std::fs::read_dir(scripts).unwrap() {
         let path = entry.unwrap().path();
         let story = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
-        let outcome = play(&story);
+        let outcome = play_both(&story);
 
         let name = path.file_stem().unwrap().to_str().unwrap();
         let expected = unproven.extract_if(.., |it| *it == name).next();

@@ -14,7 +14,7 @@ use pravo_spec::Specified;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FileStatus {
-    /// It has work left, and is not stale.
+    /// The plan can still be applied, and some of its changes are not applied yet.
     Pending,
     /// An apply would refuse it, for these reasons.
     Stale(Vec<String>),

@@ -51,6 +51,30 @@ fn the_values_in_a_record_of_an_earlier_release_count_only_after_a_change() {
 }
 
 #[test]
+fn an_import_fires_no_trigger_and_hides_no_change_beside_it() {
+    let name = "servers".to_owned();
+    let triggers = |changes: &[LastChange]| {
+        let nodes = changes.iter().map(|&last_change| TriggerNode {
+            object: Data::Null,
+            last_change,
+        });
+        Triggers::new([(&name, Trigger::Nodes(nodes.collect()))])
+    };
+    let at = |ms| LastChange::At(Time::from_unix_ms(ms).unwrap());
+    let record = record_of(&triggers(&[at(1000), at(1500)]));
+
+    for (changes, has_changed) in [
+        (&[LastChange::Never, at(1500)][..], false),
+        (&[at(1000), at(1500), LastChange::Never], false),
+        (&[LastChange::Never, at(3000)], true),
+        (&[LastChange::Never, LastChange::Pending], true),
+    ] {
+        let changed = triggers(changes).changed(&record);
+        assert_eq!(!changed.is_empty(), has_changed, "{changes:?}");
+    }
+}
+
+#[test]
 fn a_trigger_stays_the_same_when_the_element_of_its_loop_shifts() {
     let triggers =
         |name: &str, value: &str| Triggers::new([(&name.to_owned(), Trigger::Value(value.into()))]);

@@ -149,6 +149,7 @@ pub(super) fn describe(object: &Object) -> String {
 
 /// Plays a story in its own language and in the other one.
 pub(super) fn play_both(story: &Story) -> Outcome {
+    let story = &without_idle_imports(story);
     let mut own = play(story);
     if own.failure.is_some() {
         return own;
@@ -194,6 +195,18 @@ pub(super) fn play_both(story: &Story) -> Outcome {
         None => {}
     }
     own
+}
+
+/// Takes out the imports of a story that calls a module. Only a root module can have an `import`
+/// block, so they would take effect in the folder alone.
+fn without_idle_imports(story: &Story) -> Story {
+    let mut story = story.clone();
+    if story.language == Language::CalledModule {
+        for step in &mut story.steps {
+            step.edits.retain(|it| !matches!(it, Edit::Import(_)));
+        }
+    }
+    story
 }
 
 /// A root in CUE has neither `taint` nor a file of Terraform's.

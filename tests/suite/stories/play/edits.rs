@@ -50,9 +50,8 @@ impl Player {
     /// Only a root module can have an `import` block.
     fn import(&mut self, number: usize) -> Result<(), Stop> {
         let resource = self.root.at(number);
-        let can_import = resource.shape == Shape::Single
-            && !self.root.is_in_module(resource.number)
-            && self.root.language != Language::CalledModule;
+        let can_import =
+            resource.shape == Shape::Single && !self.root.is_in_module(resource.number);
         let Some((address, object)) = self.first_record(number).filter(|_| can_import) else {
             return Ok(());
         };
