@@ -12,7 +12,7 @@ use super::{address, features};
 use crate::support::judge::{
     Invariant, Object, Run, Snapshot, Verb, Violation, open_bug, shown_changes,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How a story has gone.
 #[derive(Default)]
@@ -151,18 +151,22 @@ impl Player {
 
     fn note_result(&mut self, before: &Snapshot, code: Code) {
         let after = self.snapshot().objects;
-        let lost = before
-            .objects
-            .values()
-            .filter(|it| !after.contains_key(&it.id));
+        let only_in = |own: &BTreeMap<String, Object>, other: &BTreeMap<String, Object>| {
+            let objects = own.values().filter(|it| !other.contains_key(&it.id));
+            BTreeSet::from_iter(objects.map(Object::slot))
+        };
+        let lost = only_in(&before.objects, &after);
+        let gained = &only_in(&after, &before.objects) - &lost;
         let mut objects = Vec::from_iter(after.values().map(twins::describe));
         objects.sort();
 
         let has_succeeded = matches!(code, Some(0 | 2));
         self.outcome.results.push(StepResult {
+            root: self.root.clone(),
             has_succeeded,
             objects,
-            losers: lost.map(|it| it.slot().number).collect(),
+            losers: lost.iter().map(|it| it.number).collect(),
+            gainers: gained.iter().map(|it| it.number).collect(),
             is_by_chance: !has_succeeded && !self.touched.is_empty(),
         });
     }

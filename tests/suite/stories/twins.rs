@@ -3,6 +3,7 @@
 //! They have to agree, except where the specification demands something else of CUE.
 
 use super::play::{Outcome, play};
+use super::root::Root;
 use super::script::{Command, Edge, Edit, Language, Step, Story, Via};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
@@ -11,11 +12,15 @@ use std::sync::LazyLock;
 
 /// What a step has done, in terms that both languages share.
 pub(super) struct StepResult {
+    /// The text of the step.
+    pub(super) root: Root,
     pub(super) has_succeeded: bool,
     /// The objects that exist afterwards, sorted.
     pub(super) objects: Vec<String>,
     /// The blocks that have lost an object.
     pub(super) losers: BTreeSet<usize>,
+    /// The blocks that have gained an object which replaces none.
+    pub(super) gainers: BTreeSet<usize>,
     /// True if chance decides what comes next, as after a failure among parallel calls.
     pub(super) is_by_chance: bool,
 }
@@ -29,7 +34,7 @@ struct Difference<'a> {
     cue: &'a StepResult,
 }
 
-/// The sentence of the specification that demands a difference, and the test for that difference.
+/// The words of the specification or the manual that demand a difference, and the test for that difference.
 type Allowed = (&'static str, fn(&Difference) -> bool);
 
 const ALLOWED: &[Allowed] = &[
@@ -55,33 +60,15 @@ const ALLOWED: &[Allowed] = &[
     (
         "pravo reads a data source during the plan when none of the resources it depends on has a \
          pending change",
-        |it| {
-            let readers = it.readers_of_data_sources();
-            let more = &it.cue.losers - &it.folder.losers;
-            it.folder.has_succeeded
-                && (!more.is_empty() || !it.cue.has_succeeded)
-                && !readers.is_empty()
-                && more.is_subset(&readers)
-        },
+        |it| it.replaces_more_of(&it.blocks_behind(|edge| edge.via == Via::DataSource)),
     ),
+    // In a folder, only an update or a replacement fires a trigger.
+    ("when an apply creates or changes a listed resource", |it| {
+        let is_fired =
+            |edge: &Edge| edge.via == Via::Trigger && it.folder.gainers.contains(&edge.to);
+        it.replaces_more_of(&it.blocks_behind(is_fired))
+    }),
 ];
-
-/// The open bugs that only the comparison shows. The story of seed 57 has the first.
-const OPEN_BUGS: &[Allowed] = &[(
-    "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
-    |it| {
-        let branches = it.steps.iter().filter(|it| it.command.is_on_branch());
-        it.command().is_some_and(Command::is_on_branch)
-            && branches.count() > 1
-            && !it.readers_of_data_sources().is_empty()
-            && it.cue.losers.is_subset(&it.folder.losers)
-    },
-)];
-
-/// Returns the names of those bugs.
-fn open_bugs() -> impl Iterator<Item = &'static str> {
-    OPEN_BUGS.iter().map(|(name, _)| *name)
-}
 
 impl Difference<'_> {
     fn command(&self) -> Option<Command> {
@@ -92,34 +79,26 @@ impl Difference<'_> {
         self.steps.iter().flat_map(|it| &it.edits)
     }
 
-    /// Returns each edge that the story has had so far, with the number of its block.
-    fn edges(&self) -> Vec<(usize, &Edge)> {
-        let mut blocks = Vec::from_iter(&self.story.blocks);
-        let mut edges = Vec::new();
-        for edit in self.edits() {
-            match edit {
-                Edit::Add(block) => blocks.push(block),
-                Edit::AddEdge(block, edge) => edges.push((*block, edge)),
-                _ => {}
+    /// Returns the blocks with an edge of some kind, and all that depend on those.
+    fn blocks_behind(&self, is_of_kind: impl Fn(&Edge) -> bool) -> BTreeSet<usize> {
+        let mut blocks = BTreeSet::new();
+        for resource in self.cue.root.resources.values() {
+            let mut edges = resource.edges.iter();
+            if edges.any(|it| is_of_kind(it) || blocks.contains(&it.to)) {
+                blocks.insert(resource.number);
             }
         }
-
-        for (number, block) in (1..).zip(blocks) {
-            edges.extend(block.edges.iter().map(|edge| (number, edge)));
-        }
-        edges
+        blocks
     }
 
-    /// Returns the blocks that read a data source, with all that depend on those.
-    fn readers_of_data_sources(&self) -> BTreeSet<usize> {
-        let edges = self.edges();
-        let mut readers = BTreeSet::new();
-        while let Some((block, _)) = edges.iter().find(|(block, edge)| {
-            !readers.contains(block) && (edge.via == Via::DataSource || readers.contains(&edge.to))
-        }) {
-            readers.insert(*block);
-        }
-        readers
+    /// Returns true if CUE replaces more than the folder, or is refused for trying, and if some
+    /// blocks account for all of it.
+    fn replaces_more_of(&self, blocks: &BTreeSet<usize>) -> bool {
+        let more = &self.cue.losers - &self.folder.losers;
+        self.folder.has_succeeded
+            && (!more.is_empty() || !self.cue.has_succeeded)
+            && !blocks.is_empty()
+            && more.is_subset(blocks)
     }
 
     fn describe(&self) -> String {
@@ -176,17 +155,13 @@ pub(super) fn play_both(story: &Story) -> Outcome {
         (&twin, &own)
     };
     let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
-        let allowed = ALLOWED
-            .iter()
-            .chain(OPEN_BUGS)
-            .find(|(_, fits)| fits(&difference));
+        let allowed = ALLOWED.iter().find(|(_, fits)| fits(&difference));
         allowed
             .map(|(demand, _)| *demand)
             .ok_or_else(|| difference.describe())
     });
     match found {
         _ if twin.failure.is_some() => own.failure = twin.failure,
-        Some(Ok(name)) if open_bugs().any(|it| it == name) => own.open_bugs.extend([name]),
         Some(Ok(demand)) => own.allowed_difference = Some(demand),
         Some(Err(what)) => {
             let invariant = Invariant::SameInBoth;
