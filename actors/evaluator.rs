@@ -20,7 +20,7 @@ use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
 use pravo_model::command::ProvisionerPhase;
-use pravo_model::{Address, AttributePath, Data, Name};
+use pravo_model::{Address, AttributePath, Data, Name, Record};
 use pravo_plan::propagation::{DirtyReason, NodeOutcome};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::terraform::Command;
@@ -115,6 +115,16 @@ pub(crate) struct Configure(pub(crate) String);
 #[derive(Message)]
 #[rtype(result = "Result<state::ProviderNow, SpecErrors>")]
 pub(crate) struct ConfigureForRecorded(pub(crate) String);
+
+/// Finds the nodes that a provider instance reads, and whose records are still to be upgraded.
+#[derive(Message)]
+#[rtype(result = "Vec<(usize, Record)>")]
+pub(crate) struct FindOlderInputs(pub(crate) String);
+
+/// Gives the object in the record of a node, as its provider has upgraded it.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct NoteUpgraded(pub(crate) usize, pub(crate) Data);
 
 /// Evaluates all outputs. It carries the recorded ones, which are reused where nothing changed.
 #[derive(Message)]
@@ -337,6 +347,22 @@ impl Handler<ConfigureForRecorded> for Evaluator {
 
     fn handle(&mut self, configure: ConfigureForRecorded, _: &mut Self::Context) -> Self::Result {
         self.state().provider_of_recorded(&configure.0)
+    }
+}
+
+impl Handler<FindOlderInputs> for Evaluator {
+    type Result = Vec<(usize, Record)>;
+
+    fn handle(&mut self, question: FindOlderInputs, _: &mut Self::Context) -> Self::Result {
+        self.state().older_inputs(&question.0)
+    }
+}
+
+impl Handler<NoteUpgraded> for Evaluator {
+    type Result = ();
+
+    fn handle(&mut self, NoteUpgraded(index, object): NoteUpgraded, _: &mut Self::Context) {
+        self.state().note_upgraded(index, object);
     }
 }
 

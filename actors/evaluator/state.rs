@@ -241,6 +241,8 @@ pub(crate) struct EvalState {
     ranks: Vec<usize>,
 
     providers: FxHashMap<String, ProviderNow>,
+    /// The objects of records with older schemas, where the provider of a delete reads them.
+    upgraded: FxHashMap<usize, Data>,
     /// The sensitive values that messages must not show; gathered when first needed.
     secrets: Option<Arc<Secrets>>,
     /// Those of them that no record holds.
@@ -282,6 +284,7 @@ impl EvalState {
             groups: FxHashMap::default(),
             ranks: Vec::new(),
             providers: FxHashMap::default(),
+            upgraded: FxHashMap::default(),
             secrets: None,
         };
         state.use_graph(graph);
@@ -306,6 +309,7 @@ impl EvalState {
         self.nodes = vec![NodeEvalState::default(); graph.nodes.len()];
         self.ephemerals = vec![EphemeralStatus::NotRequested; graph.ephemerals.list.len()];
         self.providers.clear();
+        self.upgraded.clear();
         self.secrets = None;
         self.settled.clear();
         self.passed.clear();
@@ -387,6 +391,7 @@ impl EvalState {
         self.settled.clear();
         self.reset_secrets();
         self.providers.clear();
+        self.upgraded.clear();
         self.forget_ephemerals();
     }
 
@@ -590,15 +595,10 @@ impl EvalState {
         addresses: &[Address],
         evaluate: impl FnOnce(&mut Self) -> Result<T, SpecErrors>,
     ) -> Result<T, SpecErrors> {
-        let graph = Arc::clone(&self.graph);
-        let is_needed = graph
-            .graph
-            .needed(addresses.iter().filter_map(|it| graph.index(it)));
-        let mut indexes = Vec::from_iter((0..is_needed.len()).filter(|it| is_needed[*it]));
-        indexes.sort_by_key(|index| self.ranks[*index]);
-
+        let indexes = self.with_dependencies(addresses);
         for &index in &indexes {
-            if let Some(object) = self.recorded(index)? {
+            let upgraded = || self.upgraded.get(&index).cloned();
+            if let Some(object) = self.recorded(index)?.or_else(upgraded) {
                 self.fill_with(index, &object)?;
                 self.nodes[index].filled = false;
             }
@@ -606,6 +606,15 @@ impl EvalState {
         let result = evaluate(self);
         self.fill(&indexes)?;
         result
+    }
+
+    /// Returns these nodes and all that they depend on, in topological order.
+    fn with_dependencies(&self, addresses: &[Address]) -> Vec<usize> {
+        let graph = &self.graph;
+        let is_needed = graph
+            .graph
+            .needed(addresses.iter().filter_map(|it| graph.index(it)));
+        Vec::from_iter(graph.sorted.iter().copied().filter(|it| is_needed[*it]))
     }
 
     /// Returns true if the values that the specification has of a node are wholly known.

@@ -4,6 +4,8 @@
 //! of the same name. Instances can be renamed, so the recorded key alone does not decide. Nor does
 //! the digest of the configuration, which leaves out the credentials.
 
+mod upgrade;
+
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::state::ProviderNow;
 use crate::graph::ResourceGraph;
@@ -205,11 +207,14 @@ async fn declared(
         return Ok(None);
     }
     context.ephemerals.provide_for_delete(key).await?;
-    let configured = context
-        .evaluator
-        .ask(ConfigureForRecorded(key.to_owned()))
-        .await?;
-    Ok(Some(configured?))
+
+    let configure = || context.evaluator.ask(ConfigureForRecorded(key.to_owned()));
+    let mut configured = configure().await??;
+    if !configured.is_known() {
+        Box::pin(upgrade::upgrade_inputs(context, key)).await?;
+        configured = configure().await??;
+    }
+    Ok(Some(configured))
 }
 
 /// Returns an empty configuration for an instance that is no longer declared, if it is known to

@@ -39,7 +39,10 @@ pub struct SkippedText {
 impl SkippedText {
     /// Takes the declarations of a specification, without any configuration.
     pub(super) fn declared_by(spec: &mut dyn Specified) -> Self {
-        let former = spec.evaluated().map(|root| root.former_names());
+        // A `$from` outside of an open container is evaluated, and so leaves no doubt.
+        let has_open = !spec.declarations().open.is_empty();
+        let evaluated = spec.evaluated().filter(|_| has_open);
+        let former = evaluated.map(|root| root.former_names());
 
         let declared = spec.declarations();
         let mut open = Deciders::default();

@@ -89,12 +89,7 @@ pub(super) fn needless(seen: &Evidence) -> Option<String> {
         None => return None,
     };
 
-    let when = if seen.history.has_had_upgrade {
-        " after an upgrade"
-    } else {
-        ""
-    };
-    Some(format!("exit code {}{when}: {error}", seen.code?))
+    Some(format!("exit code {}: {error}", seen.code?))
 }
 
 /// Returns each error with the indented lines below it.

@@ -4,7 +4,7 @@
 
 use super::play::{Outcome, play};
 use super::root::Root;
-use super::script::{Command, Edge, Edit, Language, Step, Story, Via};
+use super::script::{Command, Edge, Edit, Language, Lifecycle, Step, Story, Via};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -30,6 +30,8 @@ struct Difference<'a> {
     story: &'a Story,
     /// The steps up to that one. The first apply is none of them.
     steps: &'a [Step],
+    /// The results of the steps before it, in which both languages agree.
+    earlier: &'a [StepResult],
     folder: &'a StepResult,
     cue: &'a StepResult,
 }
@@ -62,6 +64,12 @@ const ALLOWED: &[Allowed] = &[
          pending change",
         |it| it.replaces_more_of(&it.blocks_behind(|edge| edge.via == Via::DataSource)),
     ),
+    // In a folder, a setting ends with its line.
+    ("They stay in force when you delete the line", |it| {
+        let destroys_no_more =
+            it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded;
+        destroys_no_more && it.has_dropped_a_recorded_setting()
+    }),
     // In a folder, only an update or a replacement fires a trigger.
     ("when an apply creates or changes a listed resource", |it| {
         let is_fired =
@@ -77,6 +85,24 @@ impl Difference<'_> {
 
     fn edits(&self) -> impl Iterator<Item = &Edit> {
         self.steps.iter().flat_map(|it| &it.edits)
+    }
+
+    /// Returns true if an earlier text had a setting that a record keeps, and this one lacks it.
+    fn has_dropped_a_recorded_setting(&self) -> bool {
+        let earlier = self
+            .earlier
+            .iter()
+            .flat_map(|it| it.root.resources.values());
+        let mut recorded = earlier.filter(|it| {
+            matches!(
+                it.lifecycle,
+                Lifecycle::CreateBeforeDestroy | Lifecycle::PreventDestroy
+            )
+        });
+        recorded.any(|old| {
+            let now = self.cue.root.resources.get(&old.number);
+            now.is_some_and(|it| it.lifecycle != old.lifecycle)
+        })
     }
 
     /// Returns the blocks with an edge of some kind, and all that depend on those.
@@ -202,7 +228,7 @@ fn first_difference<'a>(
 
     // CUE may destroy less: it drops a replacement where "the resource has nothing left to do".
     // The folder may then still have the old object beside an equal new one.
-    let (count, (folder, cue)) = pairs.find(|(_, (folder, cue))| {
+    let (count, _) = pairs.find(|(_, (folder, cue))| {
         folder.has_succeeded != cue.has_succeeded
             || BTreeSet::from_iter(&folder.objects) != BTreeSet::from_iter(&cue.objects)
             || folder.objects.len() < cue.objects.len()
@@ -211,7 +237,8 @@ fn first_difference<'a>(
     Some(Difference {
         story,
         steps: &story.steps[..count],
-        folder,
-        cue,
+        earlier: &cue[..count],
+        folder: &folder[count],
+        cue: &cue[count],
     })
 }

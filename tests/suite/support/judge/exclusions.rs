@@ -33,12 +33,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.is_partial() && run.options().is_destroy(),
     },
     Exclusion {
-        name: "destroy-after-an-upgrade-lacks-a-provider",
-        invariant: Invariant::NotRefused,
-        what: "after an upgrade",
-        fits: |run| run.line.is_destroy() && run.says("cannot be configured before"),
-    },
-    Exclusion {
         name: "target-gives-one-block-two-providers",
         invariant: Invariant::NotRefused,
         what: "state file is not up to date",
