@@ -16,6 +16,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 /// The outputs that an apply writes. Those that it removes have no value.
 type NewValues = BTreeMap<String, Option<OutputValue>>;
 
+type OutputValues = BTreeMap<String, OutputValue>;
+
 impl ApplyRun<'_> {
     /// Records the outputs that the plan changes, as far as this apply has come.
     pub(super) async fn outputs(&self) -> Result<Outputs, RunError> {
@@ -24,9 +26,10 @@ impl ApplyRun<'_> {
         } else {
             self.changed().await?
         };
+        let of_parts = self.outputs_of_earlier_parts().await?;
         let state = self.context.locker.state();
         let (outputs, overtaken) = state
-            .update_outputs(|it| self.write_into(it, &changes))
+            .update_outputs(|it| self.write_into(it, &changes, &of_parts))
             .await?;
 
         // A later plan would take whatever such a part has for the work of this one.
@@ -58,12 +61,33 @@ impl ApplyRun<'_> {
         Ok(outputs)
     }
 
+    /// Returns the recorded outputs if nothing but earlier parts of this plan can have changed them.
+    /// Such a part writes a value that is neither the old one nor the final one.
+    async fn outputs_of_earlier_parts(&self) -> Result<OutputValues, RunError> {
+        let applied = self.plan.applied_changes.iter();
+        let mut own = BTreeSet::from_iter(applied.filter_map(|it| it.extras.applied.as_ref()));
+        let is_needed = !own.is_empty() && !self.plan.outputs.parts.is_empty();
+        let Some(start) = self.plan.seen.log_start.as_ref().filter(|_| is_needed) else {
+            return Ok(OutputValues::new());
+        };
+        own.insert(&self.txn);
+
+        // The log is read last, so that it shows each apply that has written these values.
+        let state = self.context.locker.state();
+        let recorded = state.outputs().await?;
+        if has_other_apply(state, start, &Vec::from_iter(own)).await {
+            return Ok(OutputValues::new());
+        }
+        recorded_outputs(recorded.as_ref())
+    }
+
     /// Gives the current outputs their new values. Returns the parts that another apply has changed
     /// since this one planned to write them beside other branches. They stay as they are.
     fn write_into(
         &self,
         outputs: &mut Outputs,
         new: &NewValues,
+        of_parts: &OutputValues,
     ) -> Result<BTreeSet<OutputPart>, RunError> {
         let mut overtaken = BTreeSet::new();
         for (name, new) in new {
@@ -82,7 +106,10 @@ impl ApplyRun<'_> {
                     let at = |value| parts::value_at(value, &part.keys);
                     let found = at(current.as_ref().map(|it| &it.value));
                     let is_expected = found == at(change.before.as_ref())
-                        || found == at(new.as_ref().map(|it| &it.value));
+                        || found == at(new.as_ref().map(|it| &it.value))
+                        || of_parts
+                            .get(name)
+                            .is_some_and(|it| found == at(Some(&it.value)));
                     is_expected && !(is_hidden_since && part.keys.is_empty())
                 };
                 let (free, taken): (Vec<_>, Vec<_>) = parts.iter().partition(is_free);
@@ -139,7 +166,7 @@ impl ApplyRun<'_> {
         else {
             return Ok(());
         };
-        if !has_other_apply(state, start, Some(&self.txn)).await {
+        if !has_other_apply(state, start, &[&self.txn]).await {
             return Ok(());
         }
 

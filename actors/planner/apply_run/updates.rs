@@ -37,7 +37,7 @@ impl ApplyRun<'_> {
         let has_update = self.changes().any(|it| it.action == Action::Update);
         match &self.plan.seen.log_start {
             Some(start) if has_update => {
-                has_other_apply(self.context.locker.state(), start, Some(&self.txn)).await
+                has_other_apply(self.context.locker.state(), start, &[&self.txn]).await
             }
             _ => has_update,
         }
@@ -182,21 +182,17 @@ async fn update_target(
 /// without `log_start` can't tell, and counts as not overtaken.
 pub(super) async fn is_overtaken(context: &RunContext, plan: &Plan) -> bool {
     match &plan.seen.log_start {
-        Some(start) => has_other_apply(context.locker.state(), start, None).await,
+        Some(start) => has_other_apply(context.locker.state(), start, &[]).await,
         None => false,
     }
 }
 
 /// Returns false only if the log shows that no other apply has begun its work since `start`.
-pub(super) async fn has_other_apply(
-    state: &State,
-    start: &str,
-    own: Option<&TransactionId>,
-) -> bool {
+pub(super) async fn has_other_apply(state: &State, start: &str, own: &[&TransactionId]) -> bool {
     let Ok(mut ids) = state.transaction_ids_after(start).await else {
         return true;
     };
-    ids.retain(|it| own.is_none_or(|own| *it != own.to_string()));
+    ids.retain(|it| own.iter().all(|own| *it != own.to_string()));
     if ids.len() > MAX_ENTRIES_READ {
         return true;
     }
