@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 const PUT_BACK: &str = "put it back from a copy of the state, or remove it";
 
 /// A nonce is 16 random bytes, this tag, and the serial of the list of policies in three bytes. So
-/// the serial is signed and can't be left out, and earlier versions still open the object.
+/// the serial is signed and can't be left out.
 const SERIAL_TAG: &[u8; 5] = b"pravo";
 
 /// The highest serial that a nonce can hold.
@@ -66,7 +66,7 @@ fn nonce_with(serial: u32) -> XNonce {
     nonce
 }
 
-/// Returns 0 for the wholly random nonce of an earlier version.
+/// Returns 0 for a nonce that is wholly random, and so has no serial.
 fn serial_in(nonce: &[u8; 24]) -> u32 {
     match nonce[16..].strip_prefix(SERIAL_TAG) {
         Some(&[high, middle, low]) => u32::from_be_bytes([0, high, middle, low]),

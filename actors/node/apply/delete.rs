@@ -137,7 +137,8 @@ impl Run<'_> {
             Ok(provider) if provider.is_known() => return Ok(provider),
             Err(Some(error)) => return Err(StepFailure::Failed(error)),
             Ok(provider) => format!(
-                "the configuration of its provider {} is not known",
+                "its object can't be destroyed, because the configuration of its provider {} reads \
+                 something that does not exist yet; if that was renamed, move its record first",
                 self.provider_name(&provider.key)
             ),
             Err(None) => format!(

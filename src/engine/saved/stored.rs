@@ -170,8 +170,12 @@ impl Claimed<'_> {
         {
             return Err(unclaimed(id, ClaimError::Held(Box::new(other.clone()))));
         }
+
+        // Any other summary is the only line that says why the plan is refused.
         let error = &mut errors[0];
-        error.summary = format!("{id} is stale; run \"pravo plan\" again:");
+        if let Some(rest) = error.summary.strip_prefix("saved plan is stale") {
+            error.summary = format!("{id} is stale{rest}");
+        }
         if now.status == PlanStatus::PartlyStale {
             error.add_help(format!(
                 "{} applies what is still current",

@@ -62,7 +62,7 @@ impl Sealed {
         durability: Durability,
     ) -> Result<WriteOutcome, Error> {
         if key.starts_with(LOG) && self.is_list_behind() {
-            // The writer of a policy was killed before it listed it, or was an earlier version.
+            // The writer of a policy has not listed it, as happens after a kill.
             self.update_list().await?;
         }
         let record = key.starts_with(RECORDS).then(|| Sighting::of(&clear));

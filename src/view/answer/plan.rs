@@ -146,7 +146,10 @@ fn program(snapshot: &Snapshot) -> String {
 /// Returns the commands that take a plan further, each with a label.
 fn commands(snapshot: &Snapshot, plan: &ShownPlan) -> Vec<Value> {
     let program = program(snapshot);
-    let entry = |label: &str, text: String| json!({"label": label, "text": text.replacen("pravo", &program, 1)});
+    let entry = |label: &str, command: String| {
+        let text = command.replacen("pravo", &program, 1);
+        json!({"label": label, "text": text})
+    };
     let Some(review) = &plan.review else {
         if matches!(
             plan.file_status,

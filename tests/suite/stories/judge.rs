@@ -250,7 +250,9 @@ fn difference_from_text(seen: &Evidence) -> Option<String> {
         for Slot { number, key } in seen.root.slots(resource, first_id) {
             let name = format!("b{number}/{key}/g{}/", resource.generation);
             let fits = |object: &&Object| {
-                let is_ignored = resource.lifecycle == Lifecycle::IgnoreChanges;
+                // A colleague's plan may have recorded a change by hand after this plan was made.
+                let is_news = seen.history.is_overtaken && object.note == "by hand";
+                let is_ignored = is_news || resource.lifecycle == Lifecycle::IgnoreChanges;
                 object.name.starts_with(&name)
                     && (is_ignored || object.note == format!("n{}", resource.note))
             };

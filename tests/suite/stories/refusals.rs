@@ -64,6 +64,7 @@ const REASONS: &[Reason] = &[
     }),
     ("Error: -replace ", |it| it.root.has_rounds()),
     ("prevent_destroy", |it| it.history.has_had_protection),
+    (" keeps ", |it| it.history.has_had_protection),
     ("not known what the $lifecycle", |it| {
         it.says("but prevent_destroy is set")
     }),

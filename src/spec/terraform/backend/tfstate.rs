@@ -1,5 +1,7 @@
 //! The name of a state file, and of what lies beside it: its lock, and pravo's own state.
 
+mod migrate;
+
 use super::Server;
 use pravo_model::file_path::clean;
 use pravo_model::hash::sha256_hex;
@@ -145,14 +147,6 @@ impl Tfstate {
     pub fn has_plain_name(&self) -> bool {
         is_prefix(&self.path)
             && (self.cloud() == Some(Cloud::Aws) || !self.path.starts_with(['/', ' ']))
-    }
-
-    /// Returns the location that `3e36180` gave pravo's state, if that is another one. It did not
-    /// clean the key of a workspace.
-    pub fn earlier_state(&self) -> Option<StateLocation> {
-        let (before, after) = &self.around_workspace;
-        let path = format!("{before}{}{after}", self.workspace.as_ref()?);
-        (path != self.path && self.server.is_none()).then(|| self.state_named_after(&path))
     }
 
     /// Returns the directory in which the state of a local workspace is safe from Terraform, which

@@ -17,14 +17,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
         name: "replacement-lacks-the-new-configuration-of-its-provider",
         invariant: Invariant::NotRefused,
-        what: "configuration of its provider",
+        what: "reads something that does not exist yet",
         fits: |run| run.line.is_apply(),
-    },
-    Exclusion {
-        name: "listing-calls-a-stale-plan-pending",
-        invariant: Invariant::OneVerdict,
-        what: " pending ",
-        fits: |run| run.says("-allow-skipped"),
     },
     Exclusion {
         name: "destroy-is-refused-beside-a-moving-protection",
