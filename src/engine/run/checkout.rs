@@ -5,6 +5,7 @@ use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::link::take_over::sync_of;
+use crate::kind::{StateAccess, StateStatus};
 use crate::providers::{installer, sources};
 use pravo_actors::{PluginInfo, RunError};
 use pravo_model::record::{KnownEdges, new_user_text};
@@ -47,6 +48,24 @@ impl Checkout {
             specification,
             installed,
         })
+    }
+
+    /// Returns the state as an apply would have it: a copy in memory if Terraform's file is newer.
+    ///
+    /// # Errors
+    /// Fails if that file can't be read.
+    pub(crate) fn state_of_apply(&self, context: &Context, stored: &State) -> Result<State, Error> {
+        let settings = self.specification.settings();
+        if settings.backend.is_none() {
+            return Ok(stored.clone());
+        }
+
+        let found = context.find_state(settings, StateAccess::Show, false)?;
+        if !matches!(found.status, StateStatus::FileAhead(_)) {
+            return Ok(stored.clone());
+        }
+        let opened = context.open_found(found, settings, StateAccess::Show, None)?;
+        Ok(opened.state)
     }
 
     /// Names each variable that is given another value than a saved plan was made with.
@@ -127,6 +146,16 @@ fn why_stale(
     records: &Records,
     installed: &BTreeMap<String, PluginInfo>,
 ) -> Vec<String> {
+    // Terraform's work has no revisions, so nothing tells which part of the plan it has done. Its
+    // import makes every record anew, so their revisions say nothing either.
+    let imported = sync_of(state).and_then(|it| it.imported());
+    if imported
+        .zip(plan.seen.imported_tfstate.as_ref())
+        .is_some_and(|(now, then)| now.sha256 != *then)
+    {
+        return vec!["Terraform's state file changed since the plan was made".to_owned()];
+    }
+
     let versions = installed
         .iter()
         .map(|(source, plugin)| (source.as_str(), plugin.version.as_str()));
@@ -136,17 +165,7 @@ fn why_stale(
         versions: versions.collect(),
         spelling: &specification.declarations().spelling(),
     };
-    let mut reasons = root.stale(plan, |address| {
+    root.stale(plan, |address| {
         records.get(address).map(|stored| &stored.value)
-    });
-
-    // Terraform's work has no revisions, so nothing tells which part of the plan it has done.
-    let imported = sync_of(state).and_then(|it| it.imported());
-    if imported
-        .zip(plan.seen.imported_tfstate.as_ref())
-        .is_some_and(|(now, then)| now.sha256 != *then)
-    {
-        reasons.push("Terraform's state file changed since the plan was made".to_owned());
-    }
-    reasons
+    })
 }

@@ -9,8 +9,8 @@ use crate::state::Listing;
 use pravo_actors::{PolicyChecker, PolicyResult};
 use pravo_model::policy::{Demand, Policies};
 use pravo_plan::Plan;
-use pravo_store::Records;
 use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
+use pravo_store::{Records, State};
 
 impl StoredPlans {
     /// Reviews the plans, newest first. Applied ones are left out unless `all` is set.
@@ -174,6 +174,8 @@ struct Reviewer<'a> {
     records: &'a Records,
     /// `None` if it can't be loaded.
     checkout: Option<Checkout>,
+    /// The state as an apply would have it.
+    state: State,
 }
 
 impl<'a> Reviewer<'a> {
@@ -185,16 +187,21 @@ impl<'a> Reviewer<'a> {
         destroy: bool,
     ) -> Result<Self, Error> {
         let records = context.wait(baseline.records(store.state()))?;
-        let checkout = Checkout::load(context, records, destroy).map_err(|error| {
-            context.warn_of_errors(
-                "no plan was compared with this checkout",
-                error.diagnostics(),
-            );
+        let loaded = Checkout::load(context, records, destroy).and_then(|checkout| {
+            let state = checkout.state_of_apply(context, store.state())?;
+            Ok((checkout, state))
         });
+        let loaded = loaded.inspect_err(|error| {
+            let text = "no plan was compared with this checkout";
+            context.warn_of_errors(text, error.diagnostics());
+        });
+
+        let (checkout, state) = loaded.ok().unzip();
         Ok(Self {
             store,
             policies: context.wait(baseline.policies(store.state()))?,
-            checkout: checkout.ok(),
+            checkout,
+            state: state.unwrap_or_else(|| store.state().clone()),
             records,
         })
     }
@@ -226,8 +233,8 @@ impl<'a> Reviewer<'a> {
                 .clone()
                 .unwrap_or_default()
                 .known_edges;
-            let state = self.store.state();
-            review.differences = Some(checkout.differences(rest, &edges, state, self.records));
+            let differences = checkout.differences(rest, &edges, &self.state, self.records);
+            review.differences = Some(differences);
         }
         verdict.warnings
     }
