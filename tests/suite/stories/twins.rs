@@ -1,6 +1,6 @@
 //! Tells a story in both languages, and compares what each step has done.
 //!
-//! They have to agree, except where the specification demands something else of CUE.
+//! They have to agree, except where the specification or the manual demands something else of CUE.
 
 use super::play::{Outcome, play};
 use super::root::Root;
@@ -70,6 +70,17 @@ const ALLOWED: &[Allowed] = &[
             it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded;
         destroys_no_more && it.has_dropped_a_recorded_setting()
     }),
+    // So a folder has nothing to apply when a trigger is deleted. Its record keeps that edge, and a
+    // partial apply then keeps the old object at the other end.
+    (
+        "Triggers are digests, and a Terraform folder records none",
+        |it| {
+            let is_kept = |object| it.folder.objects.contains(object);
+            it.cue.has_succeeded
+                && it.cue.objects.iter().all(is_kept)
+                && it.replaces_more_of(&it.blocks_of_deleted_triggers())
+        },
+    ),
     // In a folder, only an update or a replacement fires a trigger.
     ("when an apply creates or changes a listed resource", |it| {
         let is_fired =
@@ -85,6 +96,22 @@ impl Difference<'_> {
 
     fn edits(&self) -> impl Iterator<Item = &Edit> {
         self.steps.iter().flat_map(|it| &it.edits)
+    }
+
+    /// Returns the blocks that a trigger named in an earlier text, and no longer names.
+    fn blocks_of_deleted_triggers(&self) -> BTreeSet<usize> {
+        let triggers = |step: &StepResult| {
+            let mut pairs = BTreeSet::new();
+            for resource in step.root.resources.values() {
+                let edges = resource.edges.iter().filter(|it| it.via == Via::Trigger);
+                pairs.extend(edges.map(|it| (resource.number, it.to)));
+            }
+            pairs
+        };
+
+        let earlier = BTreeSet::from_iter(self.earlier.iter().flat_map(triggers));
+        let deleted = &earlier - &triggers(self.cue);
+        deleted.into_iter().map(|(_, named)| named).collect()
     }
 
     /// Returns true if an earlier text had a setting that a record keeps, and this one lacks it.
