@@ -61,7 +61,7 @@ impl ApplyRun<'_> {
         Ok(outputs)
     }
 
-    /// Returns the recorded outputs if nothing but earlier parts of this plan can have changed them.
+    /// Returns the recorded outputs if only earlier parts of this plan can have changed them.
     /// Such a part writes a value that is neither the old one nor the final one.
     async fn outputs_of_earlier_parts(&self) -> Result<OutputValues, RunError> {
         let applied = self.plan.applied_changes.iter();

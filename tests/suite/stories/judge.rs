@@ -184,9 +184,27 @@ fn leaves_branches_alone(seen: &Evidence) -> bool {
         )
 }
 
+/// Returns true if the text has the instance of an object, with the same literal values.
+fn is_as_declared(seen: &Evidence, object: &Object) -> bool {
+    let slot = object.slot();
+    let resource = seen.root.resources.get(&slot.number);
+    resource.is_some_and(|it| {
+        seen.root.slots(it, "").contains(&slot)
+            && object.name.contains(&format!("/g{}/", it.generation))
+            && object.note == format!("n{}", it.note)
+    })
+}
+
 fn undone_branch(seen: &Evidence) -> Option<String> {
+    // Two branches may make the same edit, and its object then belongs to both.
+    let is_shared = |id: &String| {
+        let object = seen.before.objects.get(id);
+        seen.command.is_on_branch() && object.is_some_and(|it| is_as_declared(seen, it))
+    };
+    let is_of_others = |id| seen.history.unmerged.contains(id) && !is_shared(id);
+
     let mut calls = seen.calls.iter().filter(|_| leaves_branches_alone(seen));
-    let call = calls.find(|it| seen.history.unmerged.contains(&it.object.id))?;
+    let call = calls.find(|it| is_of_others(&it.object.id))?;
     Some(format!("work of an open branch: {call}"))
 }
 

@@ -36,7 +36,7 @@ struct Difference<'a> {
     cue: &'a StepResult,
 }
 
-/// The words of the specification or the manual that demand a difference, and the test for that difference.
+/// The words of the specification or the manual that demand a difference, and the test for it.
 type Allowed = (&'static str, fn(&Difference) -> bool);
 
 const ALLOWED: &[Allowed] = &[
@@ -79,6 +79,24 @@ const ALLOWED: &[Allowed] = &[
             it.cue.has_succeeded
                 && it.cue.objects.iter().all(is_kept)
                 && it.replaces_more_of(&it.blocks_of_deleted_triggers())
+        },
+    ),
+    // A folder protects a whole block. CUE has none, so a new protection does not cover an instance
+    // that the same edit removes.
+    (
+        "Any plan that would destroy or replace the resource fails",
+        |it| {
+            let is_newly_protected = |number: &usize| {
+                let protects = |step: &StepResult| {
+                    let resource = step.root.resources.get(number);
+                    resource.is_some_and(|it| it.lifecycle == Lifecycle::PreventDestroy)
+                };
+                protects(it.cue) && !it.earlier.iter().any(protects)
+            };
+            let is_resize = |edit: &Edit| matches!(edit, Edit::Resize(_) | Edit::ResizeModule);
+            !it.folder.has_succeeded
+                && it.edits().any(is_resize)
+                && it.cue.losers.iter().any(is_newly_protected)
         },
     ),
     // In a folder, only an update or a replacement fires a trigger.
