@@ -320,7 +320,7 @@ fn the_actors_and_the_renderers_never_ask_for_the_language() {
 /// Elsewhere a comment says what a missing field means, and not when the field was added.
 #[test]
 fn only_the_modules_migrate_speak_of_earlier_builds() {
-    let mention = r"(?i)(earlier|older)[\s/!]+(release|build)|`[0-9a-f]{7,8}`";
+    let mention = r"(?i:(earlier|older)[\s/!]+(release|build))|`[0-9a-f]{7,8}`";
     let mention = regex::Regex::new(mention).unwrap();
     let is_product = |path: &PathBuf| {
         let homes = ["src", "actors"].map(|it| root().join(it));

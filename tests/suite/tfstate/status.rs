@@ -48,7 +48,7 @@ plan -store -var note=new                                 | 0w   0w!  0w!  0w!  
 plan drop PLAN                                            | 1    1    0w   0w   0w   0w   0w
 plan gc                                                   | 0    0    0    0    0    0    0
 plan list                                                 | 0    0    0    0    0    0    0!
-plan show PLAN                                            | 1    1    0    0    0    0    0
+plan show PLAN                                            | 1    1    0    0    0    0    0!
 policy list                                               | 0    0    0    0    0!   0!   1
 protect init -encrypt -yes -allow-local                   | 0w   0w!  0w!  1    1    1    1
 protect show                                              | 0!   0!   0!   0!   0!   0!   1!
