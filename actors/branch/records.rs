@@ -44,7 +44,7 @@ impl ComparedRecords {
         for record in self.stored.values().filter(|it| it.mode == Mode::Managed) {
             let origin = &record.origin;
             if let Some(typed) = schemas.get(Mode::Managed, &origin.provider, &origin.type_name)
-                && record.schema_version < typed.schema.version
+                && typed.is_newer_than(record)
             {
                 by_source
                     .entry(&origin.provider)

@@ -29,6 +29,12 @@ impl TypedSchema {
         })
     }
 
+    /// Returns true if a record has an older version of this schema, so that its provider has to
+    /// upgrade it.
+    pub(crate) fn is_newer_than(&self, record: &Record) -> bool {
+        record.schema_version < self.schema.version
+    }
+
     /// Returns the block and the type, which the checks of a provider's answers need.
     pub(crate) fn contract(&self) -> pravo_provider::contract::Typed<'_> {
         (&self.schema.block, &self.kind)

@@ -117,7 +117,7 @@ impl EvalState {
         let older = inputs.into_iter().filter_map(|index| {
             let (node, record) = (&self.graph.nodes[index], self.record(index)?);
             let is_older = record.mode == Mode::Managed
-                && record.schema_version < node.typed.schema.version
+                && node.typed.is_newer_than(record)
                 && !is_foreign(record, &node.decl);
             (is_older && !self.upgraded.contains_key(&index)).then(|| (index, record.clone()))
         });

@@ -92,9 +92,7 @@ impl PlanRun<'_> {
     pub(super) fn has_older_schema(&self, node: &Address) -> bool {
         let graph = &self.context.graph;
         let declared = graph.index(node).zip(self.results.records.get(node));
-        declared.is_some_and(|(index, record)| {
-            record.schema_version < graph.nodes[index].typed.schema.version
-        })
+        declared.is_some_and(|(index, record)| graph.nodes[index].typed.is_newer_than(record))
     }
 
     /// Fails if a data source that the branch does not edit has read other files than before.

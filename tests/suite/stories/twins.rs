@@ -70,8 +70,8 @@ const ALLOWED: &[Allowed] = &[
             it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded;
         destroys_no_more && it.has_dropped_a_recorded_setting()
     }),
-    // So a folder has nothing to apply when a trigger is deleted. Its record keeps that edge, and a
-    // partial apply then keeps the old object at the other end.
+    // In a folder, removing an entry of `replace_triggered_by` is not a change, so the state keeps
+    // that dependency. An apply with `-target` then does not destroy the deposed object it names.
     (
         "Triggers are digests, and a Terraform folder records none",
         |it| {

@@ -1,7 +1,7 @@
 //! Finds the state of a workspace where the build `3e36180` has put it.
 //!
-//! That build did not clean the key of a workspace, so a `workspace_key_prefix` that ends in a
-//! slash led it to another place.
+//! If `workspace_key_prefix` ended in a slash, that build left the double slash in the key of a
+//! workspace, and so stored the state under another key.
 
 use super::Tfstate;
 use pravo_model::StateLocation;
