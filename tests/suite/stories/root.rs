@@ -132,12 +132,18 @@ impl Root {
         keys.map(|key| Slot { number, key }).collect()
     }
 
-    /// Returns true if another text lacks an instance, or gives it other literal values.
+    /// Returns true if another text lacks an instance, or gives it other literal values. A note
+    /// that both texts ignore makes no difference.
     pub(super) fn differs_in(&self, other: &Self, slot: &Slot) -> bool {
+        let is_ignored = [self, other].iter().all(|root| {
+            let resource = root.resources.get(&slot.number);
+            resource.is_some_and(|it| it.lifecycle == Lifecycle::IgnoreChanges)
+        });
         let values = |root: &Self| {
             let resource = root.resources.get(&slot.number)?;
             let is_declared = root.slots(resource, "").contains(slot);
-            is_declared.then_some((resource.generation, resource.note))
+            let note = (!is_ignored).then_some(resource.note);
+            is_declared.then_some((resource.generation, note))
         };
         values(self) != values(other)
     }
