@@ -12,7 +12,7 @@ use super::{address, features};
 use crate::support::judge::{
     Invariant, Object, Run, Snapshot, Verb, Violation, open_bug, shown_changes,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// How a story has gone.
 #[derive(Default)]
@@ -151,12 +151,10 @@ impl Player {
 
     fn note_result(&mut self, before: &Snapshot, code: Code) {
         let after = self.snapshot().objects;
-        let only_in = |own: &BTreeMap<String, Object>, other: &BTreeMap<String, Object>| {
-            let objects = own.values().filter(|it| !other.contains_key(&it.id));
-            BTreeSet::from_iter(objects.map(Object::slot))
-        };
-        let lost = only_in(&before.objects, &after);
-        let gained = &only_in(&after, &before.objects) - &lost;
+        let old = before.objects.values();
+        let lost = old.clone().filter(|it| !after.contains_key(&it.id));
+        let all = old.chain(after.values());
+        let changed = all.filter(|it| self.touched.contains(&it.id));
         let mut objects = Vec::from_iter(after.values().map(twins::describe));
         objects.sort();
 
@@ -165,8 +163,8 @@ impl Player {
             root: self.root.clone(),
             has_succeeded,
             objects,
-            losers: lost.iter().map(|it| it.number).collect(),
-            gainers: gained.iter().map(|it| it.number).collect(),
+            losers: lost.map(|it| it.slot().number).collect(),
+            changed: changed.map(|it| it.slot().number).collect(),
             is_by_chance: !has_succeeded && !self.touched.is_empty(),
         });
     }

@@ -19,8 +19,8 @@ pub(super) struct StepResult {
     pub(super) objects: Vec<String>,
     /// The blocks that have lost an object.
     pub(super) losers: BTreeSet<usize>,
-    /// The blocks that have gained an object which replaces none.
-    pub(super) gainers: BTreeSet<usize>,
+    /// The blocks of which an apply has created, updated or destroyed an object.
+    pub(super) changed: BTreeSet<usize>,
     /// True if chance decides what comes next, as after a failure among parallel calls.
     pub(super) is_by_chance: bool,
 }
@@ -99,10 +99,10 @@ const ALLOWED: &[Allowed] = &[
                 && it.cue.losers.iter().any(is_newly_protected)
         },
     ),
-    // In a folder, only an update or a replacement fires a trigger.
+    // In a folder, only an update or a replacement in the same command fires a trigger.
     ("when an apply creates or changes a listed resource", |it| {
-        let is_fired =
-            |edge: &Edge| edge.via == Via::Trigger && it.folder.gainers.contains(&edge.to);
+        let changed = it.changed_since_whole_apply();
+        let is_fired = |edge: &Edge| edge.via == Via::Trigger && changed.contains(&edge.to);
         it.replaces_more_of(&it.blocks_behind(is_fired))
     }),
 ];
@@ -114,6 +114,16 @@ impl Difference<'_> {
 
     fn edits(&self) -> impl Iterator<Item = &Edit> {
         self.steps.iter().flat_map(|it| &it.edits)
+    }
+
+    /// Returns the blocks that were changed after the last apply that has left no trigger to fire.
+    fn changed_since_whole_apply(&self) -> BTreeSet<usize> {
+        // The first result is that of the first apply, which is none of the steps.
+        let earlier = self.steps.iter().zip(self.earlier.iter().skip(1)).rev();
+        let since = earlier.take_while(|(step, it)| !(it.has_succeeded && step.command.is_whole()));
+
+        let results = since.map(|(_, it)| it).chain([self.cue]);
+        results.flat_map(|it| &it.changed).copied().collect()
     }
 
     /// Returns the blocks that a trigger named in an earlier text, and no longer names.
