@@ -116,10 +116,10 @@ pub(crate) struct Configure(pub(crate) String);
 #[rtype(result = "Result<state::ProviderNow, SpecErrors>")]
 pub(crate) struct ConfigureForRecorded(pub(crate) String);
 
-/// Finds the nodes that a provider instance reads, and whose records are still to be upgraded.
+/// Finds the records that are still to be upgraded, among some nodes and their dependencies.
 #[derive(Message)]
 #[rtype(result = "Vec<(usize, Record)>")]
-pub(crate) struct FindOlderInputs(pub(crate) String);
+pub(crate) struct FindOlderRecords(pub(crate) Vec<Address>);
 
 /// Gives the object in the record of a node, as its provider has upgraded it.
 #[derive(Message)]
@@ -350,11 +350,11 @@ impl Handler<ConfigureForRecorded> for Evaluator {
     }
 }
 
-impl Handler<FindOlderInputs> for Evaluator {
+impl Handler<FindOlderRecords> for Evaluator {
     type Result = Vec<(usize, Record)>;
 
-    fn handle(&mut self, question: FindOlderInputs, _: &mut Self::Context) -> Self::Result {
-        self.state().older_inputs(&question.0)
+    fn handle(&mut self, question: FindOlderRecords, _: &mut Self::Context) -> Self::Result {
+        self.state().older_records(&question.0)
     }
 }
 

@@ -20,6 +20,7 @@ pub(crate) mod plan;
 pub(crate) mod recheck;
 mod record;
 pub(crate) mod stored;
+pub(crate) mod upgrade;
 pub(crate) mod visit;
 
 use crate::supervision::EndGuard;

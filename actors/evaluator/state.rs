@@ -18,6 +18,7 @@ mod secrets;
 mod testing;
 mod triggers;
 mod unused;
+mod upgraded;
 mod verify;
 
 use crate::earlier_rounds::EarlierWork;
@@ -241,7 +242,7 @@ pub(crate) struct EvalState {
     ranks: Vec<usize>,
 
     providers: FxHashMap<String, ProviderNow>,
-    /// The objects of records with older schemas, where the provider of a delete reads them.
+    /// The objects of records with older schemas, as their providers have upgraded them.
     upgraded: FxHashMap<usize, Data>,
     /// The sensitive values that messages must not show; gathered when first needed.
     secrets: Option<Arc<Secrets>>,
@@ -476,7 +477,7 @@ impl EvalState {
             r.schema_version == node.typed.schema.version && !is_foreign(r, &node.decl)
         };
         let Some(record) = self.record(index).filter(fits) else {
-            return Ok(None);
+            return Ok(self.upgraded.get(&index).cloned());
         };
         let object = node.typed.object(record);
         object.map(Some).map_err(|problem| {
@@ -597,8 +598,7 @@ impl EvalState {
     ) -> Result<T, SpecErrors> {
         let indexes = self.with_dependencies(addresses);
         for &index in &indexes {
-            let upgraded = || self.upgraded.get(&index).cloned();
-            if let Some(object) = self.recorded(index)?.or_else(upgraded) {
+            if let Some(object) = self.recorded(index)? {
                 self.fill_with(index, &object)?;
                 self.nodes[index].filled = false;
             }

@@ -4,12 +4,11 @@
 //! of the same name. Instances can be renamed, so the recorded key alone does not decide. Nor does
 //! the digest of the configuration, which leaves out the credentials.
 
-mod upgrade;
-
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::state::ProviderNow;
 use crate::graph::ResourceGraph;
 use crate::node::context::NodeContext;
+use crate::node::upgrade::upgrade_records;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::terraform::ProviderName;
 use pravo_model::{Address, Deposed, Diagnostic, ProviderConfig, Record, Spelling};
@@ -203,15 +202,15 @@ async fn declared(
     key: &str,
 ) -> Result<Option<ProviderNow>, RunError> {
     let instance = context.graph.instances.get(key);
-    if instance.is_none_or(|instance| instance.decl.source != record.origin.provider) {
+    let Some(instance) = instance.filter(|it| it.decl.source == record.origin.provider) else {
         return Ok(None);
-    }
+    };
     context.ephemerals.provide_for_delete(key).await?;
 
     let configure = || context.evaluator.ask(ConfigureForRecorded(key.to_owned()));
     let mut configured = configure().await??;
     if !configured.is_known() {
-        Box::pin(upgrade::upgrade_inputs(context, key)).await?;
+        Box::pin(upgrade_records(context, instance.dependencies.to_vec())).await?;
         configured = configure().await??;
     }
     Ok(Some(configured))

@@ -1,12 +1,11 @@
 //! Evaluates the configurations of provider instances, and sums them up for the records.
 
 use super::EvalState;
+use crate::graph::Instance;
 use crate::graph::ephemerals::EphemeralReader;
-use crate::graph::{Instance, is_foreign};
 use pravo_model::schema::ObjectSchema;
 use pravo_model::{
-    Address, AttributePath, Block, Data, Mode, Nesting, PathStep, ProviderConfig, Record, hash,
-    sensitive,
+    Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
 };
 use pravo_plan::reach::has_other_provider_config;
 use pravo_spec::SpecErrors;
@@ -109,25 +108,6 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let instance = &graph.instances[key];
         self.with_recorded_values(&instance.dependencies, |state| state.configured(instance))
-    }
-
-    /// Returns the records of older schemas that an instance reads, and that are not upgraded yet.
-    pub(crate) fn older_inputs(&self, key: &str) -> Vec<(usize, Record)> {
-        let inputs = self.with_dependencies(&self.graph.instances[key].dependencies);
-        let older = inputs.into_iter().filter_map(|index| {
-            let (node, record) = (&self.graph.nodes[index], self.record(index)?);
-            let is_older = record.mode == Mode::Managed
-                && node.typed.is_newer_than(record)
-                && !is_foreign(record, &node.decl);
-            (is_older && !self.upgraded.contains_key(&index)).then(|| (index, record.clone()))
-        });
-        older.collect()
-    }
-
-    /// Keeps the upgraded object of a node's record, for [`Self::provider_of_recorded`].
-    pub(crate) fn note_upgraded(&mut self, index: usize, object: Data) {
-        self.learn(index, &object);
-        self.upgraded.insert(index, object);
     }
 
     /// Returns a provider instance, configured with the values that are filled in now.

@@ -4,6 +4,7 @@
 use super::ApplyRun;
 use super::updates::has_other_apply;
 use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
+use crate::node::upgrade::upgrade_records;
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::recorded_outputs::{recorded_output, recorded_outputs};
 use crate::run::RunError;
@@ -215,6 +216,7 @@ impl ApplyRun<'_> {
         let readiness = self.readiness().await?;
         let recorded = self.context.locker.state().outputs().await?;
         let recorded = recorded_outputs(recorded.as_ref())?;
+        self.upgrade_inputs_of_outputs().await?;
         self.context.nodes.ephemerals.provide_for_outputs().await?;
         let asked = self.context.evaluator.ask(EvaluateOutputs(recorded)).await;
         let mut values = asked.map_err(|_| RunError::failed("the evaluator ended"))?;
@@ -234,6 +236,27 @@ impl ApplyRun<'_> {
             }
         }
         Ok(changes)
+    }
+
+    /// Upgrades the records that the outputs read, unless this apply has covered every node.
+    async fn upgrade_inputs_of_outputs(&self) -> Result<(), RunError> {
+        if self.plan.seen.is_whole && self.later.is_empty() && self.unfinished().next().is_none() {
+            return Ok(());
+        }
+
+        let written = HashSet::<_>::from_iter(self.plan.outputs.to_write().map(String::as_str));
+        let outputs = self.context.graph.outputs.iter();
+        let outputs = outputs.filter(|it| written.contains(it.address.as_str()));
+        let applied = HashSet::<_>::from_iter(
+            self.tasks
+                .iter()
+                .filter(|it| it.is_done())
+                .map(|it| &it.address),
+        );
+        let read = outputs
+            .flat_map(|it| &it.dependencies)
+            .filter(|it| !applied.contains(it));
+        upgrade_records(&self.context.nodes, read.cloned().collect()).await
     }
 
     /// Says for each declared output if this apply writes it. Afterwards the evaluator shows each

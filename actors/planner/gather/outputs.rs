@@ -4,6 +4,7 @@ use crate::branch::{Branch, Foreign, Scope};
 use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
+use crate::node::upgrade::upgrade_records;
 use crate::options::Options;
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::planner::context::RunContext;
@@ -152,6 +153,12 @@ async fn compare(
         if !graph.undecided.outputs.contains(name) {
             wanted.remove(name);
         }
+    }
+
+    if is_partial {
+        let read = selected.values().flat_map(|it| &it.dependencies);
+        let left_out = read.filter(|it| results.left_out.contains(*it));
+        upgrade_records(&context.nodes, left_out.cloned().collect()).await?;
     }
 
     let question = EvaluateOutputs(recorded.clone());

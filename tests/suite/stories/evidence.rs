@@ -40,7 +40,6 @@ pub(super) struct History {
     pub(super) has_skipped_commit: bool,
     pub(super) has_had_protection: bool,
     pub(super) has_had_kill: bool,
-    pub(super) has_had_upgrade: bool,
     /// True if an object was changed by hand, and no apply has read all objects since.
     pub(super) has_drift: bool,
     /// True if a plan was saved, and somebody else has changed an object since.

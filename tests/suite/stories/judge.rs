@@ -330,12 +330,8 @@ fn output_of_deposed_object(seen: &Evidence) -> Option<String> {
 }
 
 /// A partial apply can write an output only if the text has it, and each of its instances has a
-/// record of the present schema at the present address.
+/// record at the present address.
 fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
-    if seen.history.has_had_upgrade {
-        return None;
-    }
-
     let records = seen.after.records.iter().filter(|record| {
         let resource = seen.root.resources.get(&record.attributes.slot().number);
         !record.is_gone && resource.is_some_and(|it| record.addr.contains(&it.label))

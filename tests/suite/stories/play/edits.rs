@@ -24,7 +24,6 @@ impl Player {
             Edit::Import(it) => self.import(it)?,
             Edit::UpgradeProvider => {
                 self.place.release_provider();
-                self.history.has_had_upgrade = true;
                 self.prepare("init -upgrade")?;
             }
             Edit::UpdateByHand(it) | Edit::DeleteByHand(it) => {
