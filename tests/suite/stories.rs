@@ -152,7 +152,12 @@ fn random_stories_keep_the_invariants() {
 #[ignore = "needs git; .ci/run runs it"]
 fn each_script_passes_or_shows_the_open_bug_of_its_name() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
-    let mut unproven = Vec::from_iter(EXCLUSIONS.iter().map(|it| it.name));
+    let mut unproven = Vec::from_iter(
+        EXCLUSIONS
+            .iter()
+            .map(|it| it.name)
+            .chain(twins::open_bugs()),
+    );
     let mut wrong = Vec::new();
 
     for entry in std::fs::read_dir(scripts).unwrap() {

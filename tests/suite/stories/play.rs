@@ -159,12 +159,14 @@ impl Player {
         objects.sort();
 
         let has_succeeded = matches!(code, Some(0 | 2));
+        let printed = self.place.transcript.rsplit("\n== Step").next().unwrap();
         self.outcome.results.push(StepResult {
             root: self.root.clone(),
             has_succeeded,
             objects,
             losers: lost.map(|it| it.slot().number).collect(),
             changed: changed.map(|it| it.slot().number).collect(),
+            has_left_work_to_main: printed.contains("left to main, which has yet to apply"),
             is_by_chance: !has_succeeded && !self.touched.is_empty(),
         });
     }

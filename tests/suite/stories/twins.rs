@@ -21,6 +21,8 @@ pub(super) struct StepResult {
     pub(super) losers: BTreeSet<usize>,
     /// The blocks of which an apply has created, updated or destroyed an object.
     pub(super) changed: BTreeSet<usize>,
+    /// True if a branch has warned that it leaves unapplied work of `main` alone.
+    pub(super) has_left_work_to_main: bool,
     /// True if chance decides what comes next, as after a failure among parallel calls.
     pub(super) is_by_chance: bool,
 }
@@ -106,6 +108,21 @@ const ALLOWED: &[Allowed] = &[
         it.replaces_more_of(&it.blocks_behind(is_fired))
     }),
 ];
+
+/// The open bugs that only the comparison shows. Each has a script of its name.
+const OPEN_BUGS: &[Allowed] = &[(
+    "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
+    |it| {
+        it.cue.has_left_work_to_main
+            && it.cue.root.any(|it| it.has_lookup)
+            && (it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded)
+    },
+)];
+
+/// Returns the names of those bugs.
+pub(super) fn open_bugs() -> impl Iterator<Item = &'static str> {
+    OPEN_BUGS.iter().map(|(name, _)| *name)
+}
 
 impl Difference<'_> {
     fn command(&self) -> Option<Command> {
@@ -236,13 +253,15 @@ pub(super) fn play_both(story: &Story) -> Outcome {
         (&twin, &own)
     };
     let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
-        let allowed = ALLOWED.iter().find(|(_, fits)| fits(&difference));
+        let mut known = ALLOWED.iter().chain(OPEN_BUGS);
+        let allowed = known.find(|(_, fits)| fits(&difference));
         allowed
             .map(|(demand, _)| *demand)
             .ok_or_else(|| difference.describe())
     });
     match found {
         _ if twin.failure.is_some() => own.failure = twin.failure,
+        Some(Ok(name)) if open_bugs().any(|it| it == name) => own.open_bugs.extend([name]),
         Some(Ok(demand)) => own.allowed_difference = Some(demand),
         Some(Err(what)) => {
             let invariant = Invariant::SameInBoth;
