@@ -29,6 +29,8 @@ pub(super) struct History {
     pub(super) lost: Vec<Object>,
     /// The blocks that may be made anew under their old names, until a whole apply succeeds.
     pub(super) relabelled: BTreeSet<usize>,
+    /// The `id`s of the objects whose records were removed for an import, with their dependencies.
+    pub(super) reimported: BTreeSet<String>,
     /// The `id`s of the objects that an open branch has made or changed.
     pub(super) unmerged: BTreeSet<String>,
     pub(super) has_open_branch: bool,

@@ -209,7 +209,11 @@ fn undone_branch(seen: &Evidence) -> Option<String> {
 }
 
 fn early_delete(seen: &Evidence) -> Option<String> {
-    let is_recorded = |user: &Object| seen.before.recorded_ids().contains(&&user.id);
+    // An import makes a record that does not say what the object has used before.
+    let is_recorded = |user: &Object| {
+        seen.before.recorded_ids().contains(&&user.id)
+            && !seen.history.reimported.contains(&user.id)
+    };
     let is_known_user = |user: &Object, used: &Object| is_recorded(user) && user.holds(used);
 
     // Without a record, only the text can tell what an object holds.

@@ -3,7 +3,7 @@
 //! They have to agree, except where the specification or the manual demands something else of CUE.
 
 use super::play::{Outcome, play};
-use super::root::Root;
+use super::root::{Resource, Root};
 use super::script::{Command, Edge, Edit, Language, Lifecycle, Step, Story, Via};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
@@ -159,22 +159,22 @@ impl Difference<'_> {
         deleted.into_iter().map(|(_, named)| named).collect()
     }
 
-    /// Returns true if an earlier text had a setting that a record keeps, and this one lacks it.
+    /// Returns true if a text had a setting that a record keeps, and the next text lacked it.
     fn has_dropped_a_recorded_setting(&self) -> bool {
-        let earlier = self
-            .earlier
-            .iter()
-            .flat_map(|it| it.root.resources.values());
-        let mut recorded = earlier.filter(|it| {
-            matches!(
-                it.lifecycle,
-                Lifecycle::CreateBeforeDestroy | Lifecycle::PreventDestroy
-            )
-        });
-        recorded.any(|old| {
-            let now = self.cue.root.resources.get(&old.number);
-            now.is_some_and(|it| it.lifecycle != old.lifecycle)
-        })
+        let is_recorded = |it: &&Resource| {
+            use Lifecycle::{CreateBeforeDestroy, PreventDestroy};
+            matches!(it.lifecycle, CreateBeforeDestroy | PreventDestroy)
+        };
+        let drops = |old: &Root, new: &Root| {
+            old.resources.values().filter(is_recorded).any(|was| {
+                let now = new.resources.get(&was.number);
+                now.is_some_and(|it| it.lifecycle != was.lifecycle)
+            })
+        };
+
+        let later = self.earlier.iter().skip(1).chain([self.cue]);
+        let mut pairs = self.earlier.iter().zip(later);
+        pairs.any(|(old, new)| drops(&old.root, &new.root))
     }
 
     /// Returns the blocks with an edge of some kind, and all that depend on those.

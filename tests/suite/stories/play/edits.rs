@@ -57,6 +57,7 @@ impl Player {
 
         self.root.import(number, &object.id);
         self.history.unmerged.remove(&object.id);
+        self.history.reimported.insert(object.id.clone());
         self.history.parted.insert(object.id);
         self.history.is_main_applied = false;
         self.prepare(&format!("state rm -auto-approve {address}"))
