@@ -172,7 +172,10 @@ async fn compare(
             Some(_) => lacks_values(output, context, results),
             None => reads_left_out(output, results),
         };
-        if value.is_err() && may_not_fit {
+        let is_never_known = branch.is_none()
+            && value.as_ref().is_ok_and(|it| !it.value.is_wholly_known())
+            && waits_only_for_left_out(output, graph, results);
+        if value.is_err() && may_not_fit || is_never_known {
             wanted.extend(recorded.get(&name).map(|old| (name, old.clone())));
         } else {
             wanted.insert(name, value?);
@@ -288,6 +291,17 @@ fn is_of_branch(
 fn reads_planned(output: &OutputDecl, graph: &ResourceGraph, results: &PlanResults) -> bool {
     let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
     read.any(|index| results.entries.get(index).is_some())
+}
+
+/// Returns true if an output reads no node of the plan, but one that is left out and has no object.
+fn waits_only_for_left_out(
+    output: &OutputDecl,
+    graph: &ResourceGraph,
+    results: &PlanResults,
+) -> bool {
+    let is_missing =
+        |it| results.left_out.contains(it) && results.records.get(it).is_none_or(|it| it.gone);
+    output.dependencies.iter().any(is_missing) && !reads_planned(output, graph, results)
 }
 
 /// Returns true if an output reads a node that `-skip-unmerged` leaves out, and whose record does
