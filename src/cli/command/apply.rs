@@ -248,7 +248,11 @@ fn succeeded(
 
 /// Returns the failure for a plan that has left work. Exit code 0 means that all is done.
 fn failure_for_left_work(applied: &Applied) -> Option<Failure> {
-    let mut failure = Failure::new(match &applied.left {
+    // After an apply that has done nothing, the next plan is the same until those branches end.
+    let is_idle = applied.added + applied.changed + applied.destroyed + applied.imported == 0;
+    let only_waits = is_idle && applied.waits_for_branches.is_some();
+
+    let mut failure = Failure::new(match applied.left.as_ref().filter(|_| !only_waits) {
         Some(left) => format!(
             "this plan could not know all the work: {left}; plan again with the same flags, and \
              apply that"

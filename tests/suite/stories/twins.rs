@@ -54,10 +54,17 @@ const ALLOWED: &[Allowed] = &[
             !reads_all && it.edits().any(is_by_hand)
         },
     ),
-    // In a folder, a loop over the instances of a module depends on all that is in them.
+    // In a folder, a loop over the instances of a module depends on all that is in them. So a
+    // selection takes more, and a branch is refused for needing more of the work of others.
     (
         "A reference names a resource when some prefix of its path is the address of one",
-        |it| it.story.has_module && it.command().is_some_and(|it| it.selection().is_some()),
+        |it| {
+            let needs_more = |command: Command| {
+                command.selection().is_some()
+                    || command.is_on_branch() && !it.folder.has_succeeded && it.reads_module()
+            };
+            it.story.has_module && it.command().is_some_and(needs_more)
+        },
     ),
     // In a folder, it waits only for the resources that it names. Its readers then stay, also if
     // they are protected.
@@ -131,6 +138,13 @@ impl Difference<'_> {
 
     fn edits(&self) -> impl Iterator<Item = &Edit> {
         self.steps.iter().flat_map(|it| &it.edits)
+    }
+
+    /// Returns true if a block outside of the module has an edge into it.
+    fn reads_module(&self) -> bool {
+        let root = &self.cue.root;
+        let leads_inside = |edge: &Edge| root.is_in_module(edge.to);
+        root.any(|it| !root.is_in_module(it.number) && it.edges.iter().any(leads_inside))
     }
 
     /// Returns the blocks that were changed after the last apply that has left no trigger to fire.
