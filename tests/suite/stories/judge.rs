@@ -362,7 +362,8 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
 
         // A list has no keys by which branches could share it, and the warning says so.
         let mut warnings = seen.printed.lines().filter(|it| it.contains("output"));
-        let is_left_to_others = seen.history.has_open_branch
+        let has_other_branch = seen.history.has_open_branch || !seen.history.squashed.is_empty();
+        let is_left_to_others = has_other_branch
             && warnings
                 .any(|it| it.contains(&format!("output.{output}")) || it.ends_with("left alone"));
 

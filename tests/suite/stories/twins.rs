@@ -73,6 +73,21 @@ const ALLOWED: &[Allowed] = &[
          pending change",
         |it| it.replaces_more_of(&it.blocks_behind(|edge| edge.via == Via::DataSource)),
     ),
+    // In a folder, only an apply does. So a branch may still find a record at its old address
+    // there, and is refused.
+    (
+        "A plan also writes its refreshes, moves and imports to the state",
+        |it| {
+            let mut earlier = it.steps.iter().zip(it.earlier.iter().skip(1));
+            let has_planned_move = earlier.any(|(step, result)| {
+                let is_applied = result.has_succeeded && !step.command.only_looks();
+                !is_applied && step.edits.iter().any(|it| matches!(it, Edit::Move(_)))
+            });
+            has_planned_move
+                && it.command().is_some_and(Command::is_on_branch)
+                && !it.folder.has_succeeded
+        },
+    ),
     // In a folder, a setting ends with its line.
     ("They stay in force when you delete the line", |it| {
         let destroys_no_more =
@@ -267,7 +282,7 @@ pub(super) fn play_both(story: &Story) -> Outcome {
         (&twin, &own)
     };
     let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
-        let mut known = ALLOWED.iter().chain(OPEN_BUGS);
+        let mut known = OPEN_BUGS.iter().chain(ALLOWED);
         let allowed = known.find(|(_, fits)| fits(&difference));
         allowed
             .map(|(demand, _)| *demand)
