@@ -162,15 +162,17 @@ fn jobs_that_overlap_on_a_stack_end_at_the_newest() {
     jobs.push((3, start_job(&world, 3, "")));
     std::fs::remove_file(world.dir.join("hold-db-1")).unwrap();
     wait_until(|| world.read("log3").contains("Waiting for job 4"));
-    std::fs::remove_file(world.dir.join("hold-net-4")).unwrap();
 
-    for (number, mut job) in jobs {
-        assert!(
-            job.wait().unwrap().success(),
-            "{}",
-            world.read(&format!("log{number}"))
-        );
-    }
+    let finish = |(number, mut job): (u32, Child)| {
+        let has_succeeded = job.wait().unwrap().success();
+        assert!(has_succeeded, "{}", world.read(&format!("log{number}")));
+    };
+
+    // Without git, job 3 is rightly refused in a unit that job 2 has not reached yet.
+    jobs.drain(..2).for_each(finish);
+    std::fs::remove_file(world.dir.join("hold-net-4")).unwrap();
+    jobs.into_iter().for_each(finish);
+
     let applied = world.read("applied");
     for unit in ["net", "db", "app"] {
         let versions = Vec::from_iter(applied.lines().filter(|it| it.starts_with(unit)));
