@@ -16,7 +16,7 @@ pub(crate) mod plan_scope;
 pub(crate) mod policy;
 mod schemas;
 pub(crate) mod skipped;
-mod successors;
+pub(crate) mod successors;
 pub(crate) mod undecided;
 mod undeclared;
 

@@ -5,10 +5,10 @@ use pravo_model::Address;
 use std::collections::HashMap;
 
 /// The index of the node whose `$from` names an address.
-pub(super) struct Successors(HashMap<Address, usize>);
+pub(crate) struct Successors(HashMap<Address, usize>);
 
 impl Successors {
-    pub(super) fn of(nodes: &[GraphNode]) -> Self {
+    pub(crate) fn of(nodes: &[GraphNode]) -> Self {
         let mut indexes = HashMap::new();
         for (index, node) in nodes.iter().enumerate() {
             indexes.extend(node.decl.extras.from.iter().map(|it| (it.clone(), index)));
@@ -16,7 +16,7 @@ impl Successors {
         Self(indexes)
     }
 
-    pub(super) fn get(&self, address: &Address) -> Option<usize> {
+    pub(crate) fn get(&self, address: &Address) -> Option<usize> {
         self.0.get(address).copied()
     }
 }

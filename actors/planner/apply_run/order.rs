@@ -1,6 +1,7 @@
 //! Collects the edges that order the steps of an apply, and passes them to [`apply_order`].
 
 use super::ApplyRun;
+use crate::graph::successors::Successors;
 use crate::node::apply::ApplyTarget;
 use crate::run::RunError;
 use pravo_model::Address;
@@ -9,11 +10,12 @@ use pravo_plan::order::{Graph, StepKind, StepOrder, Task, apply_order};
 use pravo_store::Records;
 use std::collections::HashSet;
 
-/// The lists of a [`Task`] that neither its change nor its record has ready.
+/// The parts of a [`Task`] that neither its change nor its record has ready.
 #[derive(Default)]
 struct Edges {
     deposed: Vec<Address>,
     will_use: Vec<Address>,
+    moves_to: Option<Address>,
 }
 
 impl ApplyRun<'_> {
@@ -21,7 +23,20 @@ impl ApplyRun<'_> {
     /// destroyed.
     pub(super) fn order(&self, records: &Records) -> Result<StepOrder, RunError> {
         let targets = self.tasks.iter().filter_map(|task| task.target.as_ref());
-        let edges = Vec::from_iter(targets.clone().map(|target| self.edges_of(target)));
+        let graph = &self.context.graph;
+        let successors = self.plan.is_destroy().then(|| Successors::of(&graph.nodes));
+        let edges_of = |target: &ApplyTarget| {
+            // A destroy makes no moves, so the text may declare an object under a newer address.
+            let moved = successors
+                .as_ref()
+                .and_then(|it| it.get(&target.change.address));
+            let moved = moved.map(|index| graph.graph.address(index));
+            Edges {
+                moves_to: moved.filter(|it| !records.contains_key(*it)).cloned(),
+                ..self.edges_of(target)
+            }
+        };
+        let edges = Vec::from_iter(targets.clone().map(edges_of));
         let tasks = Vec::from_iter(
             targets
                 .zip(&edges)
@@ -35,8 +50,8 @@ impl ApplyRun<'_> {
         self.add_unrecorded(&mut lists, records);
         let recorded = Graph::new(lists.into_iter().map(|(it, used)| (it.clone(), used)));
 
-        apply_order(&tasks, &self.context.graph.graph, &recorded).map_err(|cycle| {
-            let names = self.context.graph.spelling.all(&cycle);
+        apply_order(&tasks, &graph.graph, &recorded).map_err(|cycle| {
+            let names = graph.spelling.all(&cycle);
             RunError::failed(format!(
                 "dependency cycle between {}: no order of creating and destroying them works",
                 names.join(", ")
@@ -87,6 +102,7 @@ fn task<'a>(target: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
     let record = target.record.as_ref();
     Task {
         address: &change.address,
+        declared_as: edges.moves_to.as_ref().unwrap_or(&change.address),
         step_kind: step_kind(target),
         declared: if change.removed {
             &[]

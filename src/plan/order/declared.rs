@@ -17,7 +17,7 @@ pub(super) fn add(
 ) -> usize {
     let ending = (0..tasks.len()).filter(|task| tasks[*task].step_kind.ends());
     let mut step_of: HashMap<usize, usize> = ending
-        .filter_map(|task| Some((estate.index(tasks[task].address)?, end_of(task))))
+        .filter_map(|task| Some((estate.index(tasks[task].declared_as)?, end_of(task))))
         .collect();
     if step_of.len() < 2 {
         return 0;

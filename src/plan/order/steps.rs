@@ -38,6 +38,8 @@ impl StepKind {
 pub struct Task<'a> {
     /// The node.
     pub address: &'a Address,
+    /// Its address in the text. That is another one if a destroy comes before its move.
+    pub declared_as: &'a Address,
     /// The kind of work.
     pub step_kind: StepKind,
     /// Its declared dependencies, sorted. Empty if the node is removed.

@@ -76,6 +76,7 @@ fn order_with(
         .map(
             |((address, declared, recorded), (name, step_kind, _, _))| Task {
                 address,
+                declared_as: address,
                 step_kind: *step_kind,
                 declared,
                 recorded,
@@ -124,6 +125,7 @@ fn readers_of_the_same_many_nodes_wait_for_one_step() {
     let estate = Graph::new(lists.iter().map(|(it, used)| ((*it).clone(), *used)));
     let tasks = Vec::from_iter(lists.iter().map(|(address, declared)| Task {
         address,
+        declared_as: address,
         step_kind: StepKind::Made,
         declared,
         recorded: &[],
@@ -582,6 +584,7 @@ proptest! {
         let tasks: Vec<Task<'_>> = (0..12)
             .filter_map(|node| Some(Task {
                 address: &nodes[node],
+                declared_as: &nodes[node],
                 step_kind: step_kinds[node]?,
                 declared: &reads[node],
                 recorded: &used[node],
@@ -642,6 +645,7 @@ fn followers(kinds: [StepKind; 6], keeps_edge: bool, used: &[Address]) -> Option
 
     let tasks = Vec::from_iter((0..6).map(|node| Task {
         address: &addresses[node],
+        declared_as: &addresses[node],
         step_kind: kinds[node],
         declared: &declared[node],
         will_use: &declared[node],
