@@ -4,7 +4,7 @@
 
 use super::play::{Outcome, play};
 use super::root::{Resource, Root};
-use super::script::{Command, Edge, Edit, Language, Lifecycle, Step, Story, Via};
+use super::script::{Command, Edge, Edit, Language, Lifecycle, Shape, Step, Story, Via};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -132,14 +132,28 @@ const ALLOWED: &[Allowed] = &[
 ];
 
 /// The open bugs that only the comparison shows. Each has a script of its name.
-const OPEN_BUGS: &[Allowed] = &[(
-    "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
-    |it| {
-        it.cue.has_left_work_to_main
-            && it.cue.root.any(|it| it.has_lookup)
-            && (it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded)
-    },
-)];
+const OPEN_BUGS: &[Allowed] = &[
+    (
+        "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
+        |it| {
+            it.cue.has_left_work_to_main
+                && it.cue.root.any(|it| it.has_lookup)
+                && (it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded)
+        },
+    ),
+    ("branch-in-cue-is-refused-for-deleting-a-from", |it| {
+        let moves_first = |step: &&Step| {
+            let mut edits = step.edits.iter();
+            edits.any(|it| matches!(it, Edit::Move(0)))
+        };
+        let commands = Vec::from_iter(it.steps.iter().filter(moves_first).map(|it| it.command));
+        commands.iter().any(|it| it.is_whole())
+            && commands.contains(&Command::OpenBranch)
+            && it.command().is_some_and(Command::is_on_branch)
+            && it.cue.root.any(|it| it.shape == Shape::Loop)
+            && !it.cue.has_succeeded
+    }),
+];
 
 /// Returns the names of those bugs.
 pub(super) fn open_bugs() -> impl Iterator<Item = &'static str> {

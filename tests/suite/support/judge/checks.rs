@@ -225,8 +225,12 @@ fn unread_record(run: &Run) -> Option<String> {
     if !run.line.is("drift") || run.line.has_flags() || !run.has_succeeded() {
         return None;
     }
-    let mut records = run.after.records.iter();
-    let record = records.find(|it| !run.read.contains(&it.attributes.id))?;
+
+    // What another plan has imported is no part of this root, and a warning says so.
+    let has_undone_import = run.says("the import is undone");
+    let records = run.after.records.iter();
+    let mut own = records.filter(|it| !(it.is_planned_import && has_undone_import));
+    let record = own.find(|it| !run.read.contains(&it.attributes.id))?;
     Some(format!("there is no drift, but {} is unread", record.addr))
 }
 
