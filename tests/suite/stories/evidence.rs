@@ -33,6 +33,8 @@ pub(super) struct History {
     pub(super) reimported: BTreeSet<String>,
     /// The `id`s of the objects that an open branch has made or changed.
     pub(super) unmerged: BTreeSet<String>,
+    /// The `id`s of those among them that `main` declared too, when the branch was applied.
+    pub(super) declared_by_main: BTreeSet<String>,
     pub(super) has_open_branch: bool,
     /// The branches that were squashed into `main` since that was last applied.
     pub(super) squashed: Vec<String>,

@@ -387,7 +387,11 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         // The text may have removed its block, and have given the output to a new one.
         let resource = seen.root.resources.get(&object.slot().number);
         let is_of_new_block = resource.is_some_and(|it| !record.addr.contains(&it.label));
+
+        // A branch that only changes an object has not put it into the output, so `main` may take
+        // it out.
         let is_of_branch = seen.history.unmerged.contains(&object.id)
+            && !seen.history.declared_by_main.contains(&object.id)
             && leaves_branches_alone(seen)
             && !is_of_new_block;
         let has_to_stay = declaration_of(seen, object).is_some() || is_of_branch;

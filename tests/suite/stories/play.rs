@@ -196,8 +196,14 @@ impl Player {
         let objects = self.snapshot().objects.into_values();
         let own = objects
             .filter(|it| self.touched.contains(&it.id) && self.root.differs_in(&main, &it.slot()));
-        let own = own.filter(|_| code == Some(0)).map(|it| it.id);
-        self.history.unmerged.extend(own);
+        for object in own.filter(|_| code == Some(0)) {
+            let slot = object.slot();
+            let resource = main.resources.get(&slot.number);
+            if resource.is_some_and(|it| main.slots(it, "").contains(&slot)) {
+                self.history.declared_by_main.insert(object.id.clone());
+            }
+            self.history.unmerged.insert(object.id);
+        }
 
         self.root.return_to(main);
         self.history.has_open_branch = true;
