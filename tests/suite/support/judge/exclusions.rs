@@ -32,6 +32,15 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         what: "state file is not up to date",
         fits: |run| run.is_partial() && run.says("can have only one provider"),
     },
+    Exclusion {
+        name: "branch-replaces-a-tainted-object-only-in-its-second-plan",
+        invariant: Invariant::Complete,
+        what: "the same command has work left",
+        fits: |run| {
+            let mut printed = run.previous.iter().map(|it| &it.printed);
+            run.says("is tainted") && printed.any(|it| it.contains("others have changed them"))
+        },
+    },
 ];
 
 /// Returns the name of the open bug that explains a violation.
