@@ -92,10 +92,9 @@ fn unnamed_loss(seen: &Evidence) -> Option<String> {
 /// Returns the block of an object that was the current one of an instance that the text has.
 fn declaration_of<'a>(seen: &Evidence<'a>, object: &Object) -> Option<&'a Resource> {
     let slot = object.slot();
-    let resource = seen.root.resources.get(&slot.number)?;
-    let is_declared = seen.root.slots(resource, "").contains(&slot)
-        && !seen.history.relabelled.contains(&slot.number);
-    (is_declared && seen.before.current(&object.id).is_some()).then_some(resource)
+    let resource = seen.root.block_of(&slot)?;
+    let has_same_label = !seen.history.relabelled.contains(&slot.number);
+    (has_same_label && seen.before.current(&object.id).is_some()).then_some(resource)
 }
 
 fn deleted_protected_object(seen: &Evidence) -> Option<String> {
@@ -186,11 +185,8 @@ fn leaves_branches_alone(seen: &Evidence) -> bool {
 
 /// Returns true if the text has the instance of an object, with the same literal values.
 fn is_as_declared(seen: &Evidence, object: &Object) -> bool {
-    let slot = object.slot();
-    let resource = seen.root.resources.get(&slot.number);
-    resource.is_some_and(|it| {
-        seen.root.slots(it, "").contains(&slot)
-            && object.name.contains(&format!("/g{}/", it.generation))
+    seen.root.block_of(&object.slot()).is_some_and(|it| {
+        object.name.contains(&format!("/g{}/", it.generation))
             && object.note == format!("n{}", it.note)
     })
 }

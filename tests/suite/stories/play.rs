@@ -197,9 +197,7 @@ impl Player {
         let own = objects
             .filter(|it| self.touched.contains(&it.id) && self.root.differs_in(&main, &it.slot()));
         for object in own.filter(|_| code == Some(0)) {
-            let slot = object.slot();
-            let resource = main.resources.get(&slot.number);
-            if resource.is_some_and(|it| main.slots(it, "").contains(&slot)) {
+            if main.block_of(&object.slot()).is_some() {
                 self.history.declared_by_main.insert(object.id.clone());
             }
             self.history.unmerged.insert(object.id);

@@ -132,6 +132,13 @@ impl Root {
         keys.map(|key| Slot { number, key }).collect()
     }
 
+    /// Returns the block that declares an instance. It never finds an instance of a `Loop`, whose
+    /// key the text does not have.
+    pub(super) fn block_of(&self, slot: &Slot) -> Option<&Resource> {
+        let resource = self.resources.get(&slot.number)?;
+        self.slots(resource, "").contains(slot).then_some(resource)
+    }
+
     /// Returns true if another text lacks an instance, or gives it other literal values. A note
     /// that both texts ignore makes no difference.
     pub(super) fn differs_in(&self, other: &Self, slot: &Slot) -> bool {
@@ -140,10 +147,9 @@ impl Root {
             resource.is_some_and(|it| it.lifecycle == Lifecycle::IgnoreChanges)
         });
         let values = |root: &Self| {
-            let resource = root.resources.get(&slot.number)?;
-            let is_declared = root.slots(resource, "").contains(slot);
+            let resource = root.block_of(slot)?;
             let note = (!is_ignored).then_some(resource.note);
-            is_declared.then_some((resource.generation, note))
+            Some((resource.generation, note))
         };
         values(self) != values(other)
     }
