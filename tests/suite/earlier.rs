@@ -556,6 +556,36 @@ fn the_notes_of_earlier_branches_are_followed_with_git() {
 }
 
 #[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn two_open_branches_of_an_earlier_state_are_followed_with_git() {
+    for name in ["5e599a5-clear-branches", "5e599a5-sealed-branches"] {
+        let earlier = Earlier::unpack(name);
+        earlier
+            .world
+            .shell("sh -e history.sh; git checkout -q mail");
+        earlier.assert_opens_whole();
+        has(&earlier.ok("apply -stored"), "0 added, 1 changed");
+
+        earlier.world.shell("git checkout -q database");
+        has(&earlier.ok("apply applied.plan"), "already");
+
+        // Main leaves the work of all three alone, until they are closed.
+        earlier.world.shell("git checkout -q main");
+        let objects = earlier.ok("state list");
+        earlier.ok("apply -auto-approve -skip-unmerged");
+        assert_eq!(earlier.ok("state list"), objects);
+
+        let closed = "-closed database -closed cleanup -closed mail";
+        has(
+            &earlier.ok(&format!("apply -auto-approve -skip-unmerged {closed}")),
+            "1 added, 3 changed, 1 destroyed",
+        );
+        earlier.ok("plan -detailed-exitcode");
+        earlier.ok("state verify");
+    }
+}
+
+#[test]
 fn an_earlier_local_state_needs_its_last_file() {
     for script in [
         "rm terraform.tfstate",
