@@ -146,6 +146,12 @@ pub(crate) struct CheckLabels(pub(crate) Vec<Address>);
 #[rtype(result = "state::GivenSecrets")]
 pub(crate) struct FindSecrets(pub(crate) Address, pub(crate) Name);
 
+/// Returns, for each of these nodes, the arguments that may differ from its record only because
+/// the tool of the state has other bytes from `base64gzip`.
+#[derive(Message)]
+#[rtype(result = "BTreeMap<Address, Vec<String>>")]
+pub(crate) struct FindPackedArguments(pub(crate) Vec<Address>);
+
 /// Returns the secrets that the run knows, for masking.
 #[derive(Message)]
 #[rtype(result = "Arc<Secrets>")]
@@ -395,6 +401,14 @@ impl Handler<FindSecrets> for Evaluator {
 
     fn handle(&mut self, asked: FindSecrets, _: &mut Self::Context) -> Self::Result {
         MessageResult(self.state().given_secrets(&asked.0, &asked.1))
+    }
+}
+
+impl Handler<FindPackedArguments> for Evaluator {
+    type Result = MessageResult<FindPackedArguments>;
+
+    fn handle(&mut self, asked: FindPackedArguments, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.state().packed_arguments(asked.0))
     }
 }
 

@@ -63,7 +63,7 @@ pub use plugin::{Processes, schema_of};
 pub use replay::{CommitContent, Replay, SkippedText};
 pub use run::{Applied, Drift, ErrorKind, GivenValues, RunError, TrialPlan};
 pub use secrets::log::LogMask;
-pub use secrets::{Secrets, marked_paths};
+pub use secrets::{Secrets, marked_paths, recorded_paths};
 pub use session::{Session, SessionInputs};
 pub use trunk::{
     Ancestry, CommitHeader, CommitRange, CommitRelation, CommitRole, TrunkOptions,

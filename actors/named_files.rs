@@ -1,4 +1,4 @@
-//! Hashes the files of the checkout that a configuration names.
+//! Hashes the files that a configuration names.
 //!
 //! Some providers get only a path, such as that of a Helm chart, and read the files themselves. No
 //! schema says which strings are paths, so most strings count that lead to a file or a directory.
@@ -7,7 +7,7 @@
 
 use digest_io::IoWrapper;
 use pravo_model::hash::hex;
-use pravo_model::{Data, Name, Type};
+use pravo_model::{Data, Name, Syntax, Type};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File, Metadata};
@@ -16,7 +16,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-/// The digest of files that can't be read, are too many, or changed while a provider used them.
+/// The digest of files that can't be read, are too many, lie outside the checkout, or changed while
+/// a provider used them.
 const UNKNOWN: &str = "unknown";
 
 const MAX_PATH_BYTES: usize = 1024;
@@ -34,19 +35,17 @@ const MAX_REREAD_SIZE: Size = Size {
 };
 
 /// The entries of a directory that the tools themselves write.
-const SKIPPED: [&str; 8] = [
+const SKIPPED: [&str; 6] = [
     ".git",
     ".pravo",
     ".terraform",
     ".terragrunt-cache",
     "cue.mod",
     "pravo.state",
-    "terraform.tfstate",
-    "terraform.tfstate.backup",
 ];
 
-/// The endings of the files that pravo reads itself. Their edits show in the configuration.
-const SOURCES: [&str; 8] = [
+/// The endings of the files that pravo reads in a folder. Their edits show in the configuration.
+const FOLDER_SOURCES: [&str; 8] = [
     ".tf",
     ".tf.json",
     ".tofu",
@@ -57,6 +56,9 @@ const SOURCES: [&str; 8] = [
     "pravo.hcl",
 ];
 
+/// The same for the directory of a root in CUE.
+const CUE_SOURCES: [&str; 2] = [".cue", ".lock.hcl"];
+
 /// Without a repository, the checkout is taken to begin this many directories above the root.
 const ASSUMED_DEPTH: usize = 3;
 
@@ -66,6 +68,8 @@ pub(crate) struct NamedFiles {
     root: PathBuf,
     /// The top of the checkout.
     top: PathBuf,
+    /// The language of the root.
+    syntax: Syntax,
     /// The digests of the large files and directories, by path and change time.
     large: Mutex<HashMap<(PathBuf, ChangeTime), Option<String>>>,
 }
@@ -90,7 +94,7 @@ pub(crate) fn unknown() -> Option<Name> {
 }
 
 impl NamedFiles {
-    pub(crate) fn new(root: &Path) -> Self {
+    pub(crate) fn new(root: &Path, syntax: Syntax) -> Self {
         let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
 
         // Terragrunt runs a root in a clone inside the checkout, so the outermost repository
@@ -104,6 +108,7 @@ impl NamedFiles {
         Self {
             top: repository.or(assumed).unwrap_or(&root).to_owned(),
             root,
+            syntax,
             large: Mutex::default(),
         }
     }
@@ -119,7 +124,9 @@ impl NamedFiles {
                 continue;
             };
             let content = match fs::metadata(&path) {
-                Ok(_) if !self.is_in_checkout(&path) => continue,
+                Ok(found) if !found.is_dir() && !found.is_file() => continue,
+                Ok(_) if self.is_mere_ancestor(&path) => continue,
+                Ok(_) if !self.is_in_checkout(&path) => None,
                 Ok(metadata) => self.digest_at(path, &metadata),
                 Err(error)
                     if error.kind() == io::ErrorKind::PermissionDenied
@@ -169,20 +176,34 @@ impl NamedFiles {
         (!text.is_empty()).then(|| self.root.join(text))
     }
 
+    /// Returns true for a path such as `/` or `/home`, which configurations name for other reasons.
+    fn is_mere_ancestor(&self, path: &Path) -> bool {
+        let is_in_repository = path.starts_with(&self.top) && self.top.join(".git").exists();
+        self.root.starts_with(path) && path != self.root && !is_in_repository
+    }
+
     /// A link that lies below the root counts wherever it leads, and so does one that leads in.
     fn is_in_checkout(&self, path: &Path) -> bool {
         let goes_up = path.components().any(|it| it == Component::ParentDir);
-        if path.starts_with(&self.root) && !goes_up {
+        path.starts_with(&self.root) && !goes_up
+            || path
+                .canonicalize()
+                .is_ok_and(|it| it.starts_with(&self.top))
+    }
+
+    /// Returns true for an entry of a directory that pravo writes, or reads as a part of the root.
+    fn is_skipped(&self, directory: &Path, name: &str) -> bool {
+        // Terraform's file has a backup, a lock and a copy, and each write begins with a draft.
+        let is_draft = name.starts_with(".tmp") && name.len() == ".tmpXXXXXX".len();
+        if SKIPPED.contains(&name) || name.contains(".tfstate") || is_draft {
             return true;
         }
 
-        // The assumed top may be `/tmp` or `/home`, which configurations name for other reasons.
-        let is_mere_ancestor =
-            !goes_up && self.root.starts_with(path) && !self.top.join(".git").exists();
-        !is_mere_ancestor
-            && path
-                .canonicalize()
-                .is_ok_and(|it| it.starts_with(&self.top))
+        let ends_in = |endings: &[&str]| endings.iter().any(|it| name.ends_with(it));
+        match self.syntax {
+            Syntax::Terraform => ends_in(&FOLDER_SOURCES),
+            Syntax::Cue => ends_in(&CUE_SOURCES) && directory == self.root,
+        }
     }
 
     fn digest_at(&self, path: PathBuf, metadata: &Metadata) -> Option<String> {
@@ -193,7 +214,10 @@ impl NamedFiles {
         }
 
         let mut size = Size::default();
-        let digest = hash_tree(&key.0, &mut size).ok();
+        let digest = hash_tree(&key.0, &mut size, |parent, name| {
+            self.is_skipped(parent, name)
+        })
+        .ok();
         if size.exceeds(MAX_REREAD_SIZE) {
             large.insert(key, digest.clone());
         }
@@ -240,7 +264,11 @@ fn add_candidates<'a>(value: &'a Data, kind: &Type, found: &mut BTreeSet<&'a str
 
 /// Hashes what git keeps of the files at or below a path: names, contents and executable bits.
 /// The result is empty if there is no file.
-fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
+fn hash_tree(
+    top: &Path,
+    size: &mut Size,
+    is_skipped: impl Fn(&Path, &str) -> bool,
+) -> io::Result<String> {
     let mut files = Vec::new();
     let mut pending = vec![top.to_owned()];
     while let Some(path) = pending.pop() {
@@ -248,10 +276,7 @@ fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
         if metadata.is_dir() {
             for entry in fs::read_dir(&path)? {
                 let name = entry?.file_name();
-                let is_source = SOURCES
-                    .iter()
-                    .any(|it| name.to_string_lossy().ends_with(it));
-                if !is_source && !SKIPPED.iter().any(|it| name == *it) {
+                if !is_skipped(&path, &name.to_string_lossy()) {
                     size.entries += 1;
                     pending.push(path.join(name));
                 }

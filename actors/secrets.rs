@@ -8,8 +8,8 @@ pub(crate) mod log;
 mod prefixes;
 mod repeated;
 
-pub use inputs::marked_paths;
-pub(crate) use inputs::{NodeSecrets, recorded_paths};
+pub(crate) use inputs::NodeSecrets;
+pub use inputs::{marked_paths, recorded_paths};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -100,6 +100,25 @@ impl Secrets {
             .char_indices()
             .filter_map(|(at, _)| self.long_at(&text[at..]));
         found.any(|length| length >= MIN_INFIX_BYTES)
+    }
+
+    /// Returns each long secret that a string contains, in the form in which it stands there.
+    pub(crate) fn found_in<'a>(&self, text: &'a str) -> Vec<&'a str> {
+        let mut found = Vec::new();
+        for (at, _) in text.char_indices() {
+            // One secret may begin with another, as a URL does with its token.
+            let mut rest = &text[at..];
+            while let Some(length) = self.long_at(rest).filter(|it| *it >= MIN_INFIX_BYTES) {
+                found.push(&rest[..length]);
+                rest = &rest[..rest.floor_char_boundary(length - 1)];
+            }
+        }
+        found
+    }
+
+    /// Adds a string in each of its encodings, but not its parts.
+    pub(crate) fn whole(&mut self, text: &str) {
+        encodings(text).into_iter().for_each(|it| self.insert(it));
     }
 
     /// Returns the secrets that are in none of these texts.

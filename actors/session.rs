@@ -369,7 +369,7 @@ fn connect_parts(
     let supervisor = planner.clone().recipient();
 
     let guard = EndGuard::new(ActorKind::Evaluator, supervisor.clone());
-    let files = Arc::new(NamedFiles::new(&inputs.root));
+    let files = Arc::new(NamedFiles::new(&inputs.root, graph.conventions.syntax));
     let state = EvalState::new(
         inputs.specification,
         Arc::clone(&graph),

@@ -31,7 +31,7 @@ use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
 use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Term, Time};
 use pravo_plan::reach::ReadCause;
-use pravo_plan::{OutputValue, Reason, Refresh};
+use pravo_plan::{OutputValue, Reason, Refresh, gzip};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
@@ -328,6 +328,17 @@ impl EvalState {
         self.spec.language().ok()?.position_of(address, path)
     }
 
+    /// Finds the arguments that are made from the bytes of `base64gzip`, and can't be unpacked.
+    pub(crate) fn packed_arguments(
+        &mut self,
+        nodes: Vec<Address>,
+    ) -> BTreeMap<Address, Vec<String>> {
+        let root = self.spec.evaluated();
+        let configs = root.and_then(|it| it.configs_with_other_gzip(&nodes));
+        let arguments = configs.into_iter().flatten().map(gzip::opaque_arguments);
+        nodes.into_iter().zip(arguments).collect()
+    }
+
     /// Loads the records, and clears all published values.
     pub(crate) fn load(&mut self, input: PlanInput) {
         self.take_input(input);
@@ -526,6 +537,11 @@ impl EvalState {
             let object = self.for_readers(index, object)?;
             self.fill_with(index, &object)?;
             self.note_answer(index, &object);
+
+            let (address, node) = (self.graph.graph.address(index), &self.nodes[index]);
+            self.spec
+                .language()?
+                .set_pending(address, node.is_pending());
         }
         self.nodes[index].filled = true;
         Ok(())

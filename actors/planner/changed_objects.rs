@@ -19,8 +19,9 @@ pub(super) struct ChangedObjects<'a> {
     /// The loops that lose an instance. No output depends on that one any more, but one that has
     /// read it still depends on the others.
     shrunk: HashSet<String>,
-    /// True if a loop loses its last instance. An output that has read it may depend on nothing.
-    has_emptied_loop: bool,
+    /// The names by which an output may refer to those loops, or to what lies around them. It has
+    /// no edge to a loop that loses its last instance.
+    shrunk_names: HashSet<String>,
 }
 
 impl<'a> ChangedObjects<'a> {
@@ -32,19 +33,21 @@ impl<'a> ChangedObjects<'a> {
         let graph = &context.graph;
         let is_lost = HashMap::<&Address, bool>::from_iter(changes);
         let removed = is_lost.keys().filter(|it| graph.index(it).is_none());
-        let shrunk = HashSet::from_iter(removed.filter_map(|it| loop_around(graph, it)));
-
-        let mut emptied = shrunk.clone();
-        for node in graph.nodes.iter().filter(|_| !shrunk.is_empty()) {
-            if let Some(name) = loop_around(graph, &node.decl.address) {
-                emptied.remove(&name);
-            }
+        let (mut shrunk, mut shrunk_names) = (HashSet::new(), HashSet::new());
+        for address in removed {
+            let Some(name) = loop_around(graph, address) else {
+                continue;
+            };
+            let calls = name.match_indices('.').map(|(end, _)| &name[..end]);
+            shrunk_names.extend(calls.chain([&*name]).map(str::to_owned));
+            shrunk_names.extend(outermost_struct(address));
+            shrunk.insert(name);
         }
         Self {
             context,
             is_lost,
             shrunk,
-            has_emptied_loop: !emptied.is_empty(),
+            shrunk_names,
         }
     }
 
@@ -87,7 +90,7 @@ impl<'a> ChangedObjects<'a> {
         };
 
         let mut inputs = output.dependencies.iter();
-        self.has_emptied_loop && output.dependencies.is_empty()
+        output.loops.iter().any(|it| self.shrunk_names.contains(it))
             || inputs.any(|it| self.is_lost.get(it) == Some(&true) || is_in_shrunk_loop(it))
     }
 }
@@ -107,7 +110,10 @@ fn loop_around(graph: &ResourceGraph, address: &Address) -> Option<String> {
             graph.index(address).is_some() || graph.undeclared.is_empty_block(address, &|_| false);
         return is_declared.then(|| instance.block());
     }
+    outermost_struct(address)
+}
 
+fn outermost_struct(address: &Address) -> Option<String> {
     let steps = address.steps();
     (steps.len() > 1).then(|| Address::from_steps(&steps[..1]).to_string())
 }

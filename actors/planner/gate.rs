@@ -18,7 +18,7 @@ use pravo_model::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
 use pravo_plan::decide::destroy::{
     DestroyCause, DestroyDecision, DestroyRefusal, DestroyRequest, decide,
 };
-use pravo_plan::decide::same;
+use pravo_plan::decide::same::{self, Candidate, Sameness};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -111,7 +111,8 @@ impl DestroyGate {
             written,
             named_by,
             unread_protection: self.unread_protection(record, cause),
-            also_held_by: self.other_holder(record, cause),
+            also_held_by: self.other_holder(record, cause, Sameness::Same),
+            maybe_held_by: self.other_holder(record, cause, Sameness::Unknown),
             new_dependent: self.new_dependents.get(&record.addr),
             is_imported_by_test: graph.conventions.test.is_some()
                 && same::is_imported(record)
@@ -128,20 +129,34 @@ impl DestroyGate {
         may_apply.then_some(unread.place.as_str())
     }
 
-    /// Returns another record that holds the same object, and wants it to stay.
-    fn other_holder<'a>(&'a self, record: &'a Record, cause: DestroyCause) -> Option<&'a Address> {
+    /// Returns another record that wants its object to stay, and compares with a record as `wanted`.
+    fn other_holder<'a>(
+        &'a self,
+        record: &'a Record,
+        cause: DestroyCause,
+        wanted: Sameness,
+    ) -> Option<&'a Address> {
         // Somebody renames a bucket by importing it at the new address and deleting the old block.
         // Destroying the old record would take the bucket from the new one.
-        for twin in self.twins(record) {
-            if !self.removed.contains(&twin.addr) || self.is_kept(twin, record) {
-                return Some(&twin.addr);
-            }
-        }
+        let stays =
+            |twin: &&Record| !self.removed.contains(&twin.addr) || self.is_kept(twin, record);
 
-        match cause {
-            DestroyCause::Removed => self.importer(record),
-            DestroyCause::Destroy | DestroyCause::Replaced | DestroyCause::Deposed => None,
-        }
+        // In the same way, an object may be imported as the type that succeeds its own.
+        let importers = (cause == DestroyCause::Removed).then(|| self.new_imports_like(record));
+
+        let others = self.alike(record).filter(stays);
+        let mut others = others.chain(importers.into_iter().flatten());
+        let holder = others.find(|other| self.compare(record, other) == wanted)?;
+        Some(&holder.addr)
+    }
+
+    fn compare(&self, record: &Record, other: &Record) -> Sameness {
+        let candidate = Candidate {
+            record,
+            block: self.graph.type_of(record).map(|typed| &*typed.block),
+            is_declared: self.graph.index(&record.addr).is_some(),
+        };
+        same::compare(candidate, other)
     }
 
     /// Returns true if `$lifecycle` keeps the object of a record. The old half of a move that was
@@ -173,44 +188,35 @@ impl DestroyGate {
 
     /// Returns the other records that hold the object of a record.
     pub(super) fn twins<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
-        let candidates = self
-            .alike
-            .get_or_init(|| index_alike(&self.records))
-            .get(&record.origin.type_name)
-            .and_then(|by_key| by_key.get(&same::key(record)));
+        self.alike(record)
+            .filter(move |other| self.compare(record, other) == Sameness::Same)
+    }
 
-        let is_twin = move |other: &&Record| {
-            let typed = self.graph.type_of(record);
-            let is_undeclared = self.graph.index(&record.addr).is_none();
-            same::has_same_provider_name(record, other)
-                && (typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
-                    || is_undeclared && same::is_duplicate(record, other))
-        };
-        candidates
+    /// Returns the other records with the type and the [`same::key`] of a record.
+    fn alike<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
+        let by_type = self.alike.get_or_init(|| index_alike(&self.records));
+        self.others_in(by_type.get(&record.origin.type_name), record)
+    }
+
+    /// Returns the resources that are importing an object with the [`same::key`] of a record.
+    fn new_imports_like<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
+        let by_key = self
+            .new_imports
+            .get_or_init(|| index_new_imports(&self.records));
+        self.others_in(Some(by_key).filter(|it| !it.is_empty()), record)
+    }
+
+    fn others_in<'a>(
+        &'a self,
+        by_key: Option<&'a ByKey>,
+        record: &'a Record,
+    ) -> impl Iterator<Item = &'a Record> {
+        let addresses = by_key.and_then(|it| it.get(&same::key(record)));
+        addresses
             .into_iter()
             .flatten()
             .filter(|address| **address != record.addr)
             .filter_map(|address| Some(&self.records.get(address)?.value))
-            .filter(is_twin)
-    }
-
-    /// Returns the resource of another type that is importing an object with the `id` of a record.
-    /// Types of one provider often share ids, so an import that is confirmed does not count.
-    fn importer(&self, record: &Record) -> Option<&Address> {
-        let by_id = self
-            .new_imports
-            .get_or_init(|| index_new_imports(&self.records));
-        if by_id.is_empty() {
-            return None;
-        }
-        let importers = by_id.get(&same::key(record))?;
-
-        importers.iter().find(|address| {
-            self.records.get(address).is_some_and(|other| {
-                other.origin.type_name != record.origin.type_name
-                    && same::has_same_provider_name(record, other)
-            })
-        })
     }
 
     /// Returns the error about a delete that is refused, with the way out.
@@ -296,7 +302,7 @@ fn index_new_imports(records: &RecordIndex) -> ByKey {
     let mut by_key = ByKey::new();
     for (index, record) in records.indexed() {
         let is_declared = index.is_some();
-        if is_declared && record.extras.imported.is_some() && !record.is_from_tfstate() {
+        if is_declared && same::is_new_import(record) {
             by_key
                 .entry(same::key(record))
                 .or_default()
@@ -326,6 +332,18 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, refusal: &Destroy
             graph.spell(other),
             graph.conventions.syntax.noun()
         ),
+        DestroyRefusal::MaybeHeld(_) => {
+            let (name, only) = (
+                graph.spelling.argument(address),
+                graph.spelling.command_hints.only(),
+            );
+            format!(
+                "if it is the same object, forget this record with {}; if it is another, destroy \
+                 it first with {}",
+                graph.command(&format!("state rm {name}")),
+                graph.command(&format!("destroy {only} {name}"))
+            )
+        }
         DestroyRefusal::ImportedByTest => {
             "mock or override it, or let the test create an object of its own".into()
         }

@@ -15,6 +15,7 @@ mod commits;
 mod confirm;
 mod digests;
 mod guard;
+mod gzip;
 mod import;
 mod links;
 mod moves;
@@ -577,8 +578,11 @@ impl<'a> PlanRun<'a> {
         }
 
         self.receive_records(ActiveNodes::is_idle).await?;
-        self.guard_old_objects(&gate).await;
-        Ok(())
+        // A search for drift is never applied, so it destroys nothing.
+        if self.options.goal != RunGoal::Drift {
+            self.guard_old_objects(&gate).await;
+        }
+        self.refuse_replacements_for_gzip().await
     }
 
     /// Receives the reports of nodes that work only on records, until a condition holds.

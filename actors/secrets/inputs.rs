@@ -18,8 +18,9 @@ pub(crate) struct NodeSecrets {
     derived: Vec<(AttributePath, Data)>,
     /// The keys in those parts that are made from sensitive values.
     keys: BTreeSet<String>,
-    /// The lists, sets and maps that the record marks, as it has them.
-    marked_collections: Vec<(AttributePath, Data)>,
+    /// The parts that the record marks, as it has them. They stay marked for as long as they keep
+    /// their values, however short those are.
+    marked_parts: Vec<(AttributePath, Data)>,
     secrets: BTreeSet<String>,
     /// The scalars that are shown in any case. A secret inside one of them is not looked for.
     plain: BTreeSet<String>,
@@ -53,7 +54,7 @@ impl NodeSecrets {
             paths,
             keys: inputs.keys.into_iter().collect(),
             derived: inputs.values,
-            marked_collections: Vec::new(),
+            marked_parts: Vec::new(),
             secrets,
             plain,
         }
@@ -84,14 +85,35 @@ impl NodeSecrets {
             self.secrets.extend(scalars(value));
         });
         for path in marked_paths(block, record, object) {
-            match value_at(object, &path) {
-                Some(value) if is_collection(value) => {
-                    self.marked_collections.push((path, value.clone()));
-                }
-                Some(value) => self.secrets.extend(scalars(value)),
-                None => {}
+            let Some(value) = value_at(object, &path) else {
+                continue;
+            };
+            let texts = scalars(value);
+            if is_collection(value) {
+                self.marked_parts.push((path, value.clone()));
+            } else if texts.iter().any(|it| !self.plain.contains(it)) {
+                self.marked_parts.push((path, value.clone()));
+                self.secrets.extend(texts);
             }
         }
+    }
+
+    /// Returns the places at which an old object repeats what has only now become a secret: a
+    /// value that the node is given, or the one that this takes the place of.
+    pub(crate) fn copies_in_old(&self, block: &Block, old: &Data) -> Vec<AttributePath> {
+        let mut all = self.clone();
+        for path in &self.paths {
+            if let Some(value) = value_at(old, path) {
+                all.secrets.extend(scalars(value));
+                all.derived.push((path.clone(), value.clone()));
+            }
+        }
+
+        let mut copies = Vec::new();
+        all.mark(&Self::default(), block, old, &mut copies);
+        let own = PathSet::from_iter(self.paths.iter().cloned());
+        copies.retain(|path| !own.covers(path));
+        copies
     }
 
     /// Returns true if a part that is made from a secret has a value that the record does not mark.
@@ -110,7 +132,7 @@ impl NodeSecrets {
 
     /// Returns true if nothing that the node was given is sensitive.
     pub(crate) fn is_empty(&self) -> bool {
-        self.secrets.is_empty() && self.paths.is_empty() && self.marked_collections.is_empty()
+        self.secrets.is_empty() && self.paths.is_empty() && self.marked_parts.is_empty()
     }
 
     /// Returns the secrets, without those that a plain value shows.
@@ -147,7 +169,7 @@ impl NodeSecrets {
         object: &Data,
         paths: &mut Vec<AttributePath>,
     ) {
-        let unchanged = self.marked_collections.iter();
+        let unchanged = self.marked_parts.iter();
         let unchanged = unchanged.filter(|(path, value)| value_at(object, path) == Some(value));
         paths.extend(unchanged.map(|(path, _)| path.clone()));
         paths.extend(self.paths.iter().cloned());
@@ -185,7 +207,7 @@ pub fn marked_paths(block: &Block, record: &Record, object: &Data) -> Vec<Attrib
 }
 
 /// Returns the parts of an object that its record names as sensitive.
-pub(crate) fn recorded_paths(record: &Record) -> Vec<AttributePath> {
+pub fn recorded_paths(record: &Record) -> Vec<AttributePath> {
     let paths = record.extras.sensitive.iter();
     paths
         .filter_map(|text| AttributePath::parse(text))

@@ -563,6 +563,7 @@ impl Sketch {
                 address: address(name),
                 sensitive: false,
                 dependencies: nodes_of(pieces).into_iter().collect(),
+                loops: Vec::new(),
                 position: None,
             })
             .collect()

@@ -83,6 +83,12 @@ impl Remark {
     /// The code for a condition that the translation does not check.
     pub const LOST_CONDITION: &str = "condition";
 
+    /// The code for a command that has to run before an object is destroyed.
+    pub const LOST_CLEANUP: &str = "destroy-provisioner";
+
+    /// The code for a rule that forbids a state in the clear.
+    pub const LOST_ENCRYPTION: &str = "enforced-encryption";
+
     /// The code for a value that is sensitive in Terraform, and plain in the translation.
     pub const PLAIN_SECRET: &str = "secret";
 }

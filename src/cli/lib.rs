@@ -20,6 +20,7 @@ mod interrupt;
 mod logging;
 mod printer;
 mod progress;
+mod question;
 mod report;
 mod system;
 mod ui;

@@ -15,6 +15,7 @@ mod validation;
 
 use crate::args::{Command, GlobalFlags};
 use crate::exit::{Code, Failure};
+use crate::question::Place;
 use crate::ui::Ui;
 use json::JsonReporter;
 pub(crate) use many_roots::ManyRoots;
@@ -64,12 +65,14 @@ pub(crate) trait Reporter: Send + Sync {
     fn plan(&self, project: &Project, plan: PlanDocument);
 
     /// Returns the question that a person answers before a plan is applied.
-    fn question(&self, plan: &PlanDocument) -> String {
+    fn question(&self, plan: &PlanDocument, place: &Place) -> String {
         if plan.is_destroy() {
             let resources = counted(plan.summary().destroy, "resource");
-            format!("\nThis destroys {resources}. Type \"yes\" to go on: ")
+            format!("\nThis destroys {resources}{place}. Type \"yes\" to go on: ")
         } else {
-            "\nDo you want pravo to perform these actions? Only \"yes\" is accepted: ".to_owned()
+            format!(
+                "\nDo you want pravo to perform these actions{place}? Only \"yes\" is accepted: "
+            )
         }
     }
 

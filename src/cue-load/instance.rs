@@ -89,7 +89,7 @@ impl Set {
             importers: Vec::new(),
             listings: HashMap::new(),
             sources: HashMap::new(),
-            tags: Tags::new(&request.tags, request.variables.as_deref()),
+            tags: Tags::new(request),
             built: HashMap::new(),
             inject: HashMap::new(),
             embeds: HashMap::new(),

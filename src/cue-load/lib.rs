@@ -55,6 +55,8 @@ pub struct Request {
     pub args: Vec<String>,
     /// Values of `@tag` fields and names of `@if`, each `NAME=VALUE` or `NAME`.
     pub tags: Vec<String>,
+    /// Those of the tags that no file has to use.
+    pub optional_tags: Vec<String>,
     /// System variables by name; `None` if they are not to be injected.
     pub variables: Option<Vec<(String, String)>>,
     /// The standard input, for the argument `-`.

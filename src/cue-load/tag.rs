@@ -1,5 +1,6 @@
 //! `@if` and `@tag`: conditions of files, and values given to fields from outside.
 
+use crate::Request;
 use crate::problem::{Problem, Problems, fail};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::value::{Data, Val};
@@ -45,15 +46,17 @@ pub struct Taken {
 }
 
 impl Tags {
-    pub(crate) fn new(tags: &[String], variables: Option<&[(String, String)]>) -> Tags {
+    pub(crate) fn new(request: &Request) -> Tags {
+        let variables = request.variables.as_ref();
         let mut out = Tags {
             variables: variables.map(|v| v.iter().cloned().collect()),
             ..Tags::default()
         };
-        for tag in tags {
+        for tag in &request.tags {
+            let used = request.optional_tags.contains(tag);
             match tag.split_once('=') {
-                Some((name, value)) => out.values.push((name.to_owned(), value.to_owned(), false)),
-                None => out.names.push((tag.clone(), false)),
+                Some((name, value)) => out.values.push((name.to_owned(), value.to_owned(), used)),
+                None => out.names.push((tag.clone(), used)),
             }
         }
         out

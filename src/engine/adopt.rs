@@ -171,19 +171,40 @@ impl Project {
     }
 }
 
-/// Fails if the translation would accept what the folder refuses.
+/// The guards of a folder that a root in CUE lacks: the code of the remark, what the root would not
+/// do, and what to do about it.
+const GUARDS: [(&str, &str, &str); 3] = [
+    (
+        Remark::LOST_CONDITION,
+        "check the conditions",
+        "remove them from the folder, adopt it, and write them in CUE",
+    ),
+    (
+        Remark::LOST_CLEANUP,
+        "run the destroy provisioners",
+        "remove them from the folder if its objects can go without them, or keep it as it is",
+    ),
+    (
+        Remark::LOST_ENCRYPTION,
+        "enforce the encryption",
+        "remove \"enforced\", adopt the folder, and seal the new state at once with \"pravo \
+         protect init --encrypt\"",
+    ),
+];
+
+/// Fails if the translation would do what the folder prevents.
 fn refuse_lost_guards(remarks: &[Remark]) -> Result<(), Error> {
-    let lost = remarks
-        .iter()
-        .filter(|it| it.code == Remark::LOST_CONDITION);
-    match &Vec::from_iter(lost.map(|it| format!("{}:{}", it.file, it.line)))[..] {
-        [] => Ok(()),
-        places => Err(Error::failed(format!(
-            "the adopted root would not check the conditions at {}; remove them from the folder, \
-             adopt it, and write them in CUE",
-            pravo_plan::some_of(places)
-        ))),
+    for (code, duty, advice) in GUARDS {
+        let lost = remarks.iter().filter(|it| it.code == code);
+        let places = Vec::from_iter(lost.map(|it| format!("{}:{}", it.file, it.line)));
+        if !places.is_empty() {
+            return Err(Error::failed(format!(
+                "the adopted root would not {duty} at {}; {advice}",
+                pravo_plan::some_of(&places)
+            )));
+        }
     }
+    Ok(())
 }
 
 /// Fails if a secret is a plain value in the translation, and the next plan has changes. Only the

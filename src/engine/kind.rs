@@ -20,6 +20,7 @@ use crate::project::Project;
 use crate::storage::Storage;
 use folder::Folder;
 use pravo_model::Data;
+use pravo_model::text::one_line;
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_spec::Language;
@@ -65,12 +66,33 @@ impl Project {
         context.kind.default_refresh(&context)
     }
 
-    /// Returns true if the root is a Terraform folder that keeps Terraform's state file current.
+    /// Names the environment that is selected, if the root has a choice: a workspace other than
+    /// `default`, or the state that tags can choose.
+    ///
+    /// # Errors
+    /// Fails if the settings can't be read.
     #[doc(hidden)]
-    pub fn publishes_tfstate(&self) -> bool {
+    pub fn environment(&self) -> Result<Option<String>, Error> {
+        let context = &Context::begin(self);
+        let settings = context.kind.early_settings(context)?;
+        let workspace = settings.backend.as_ref().map(|it| &it.place.workspace);
+        if let Some(name) = workspace.filter(|it| *it != "default") {
+            return Ok(Some(format!("the workspace \"{}\"", one_line(name))));
+        }
+
+        let has_choice = settings.is_state_named && !context.kind.sketch(context)?.tags.is_empty();
+        Ok(has_choice.then(|| format!("the state {}", one_line(&settings.state.to_string()))))
+    }
+
+    /// Fails if Terragrunt would read a state file that pravo does not write.
+    ///
+    /// # Errors
+    /// Also fails if the state can't be read.
+    #[doc(hidden)]
+    pub fn refuse_mock_outputs(&self) -> Result<(), Error> {
         Context::begin(self)
             .folder()
-            .is_some_and(|it| it.asks_to_publish())
+            .map_or(Ok(()), |it| it.refuse_mock_outputs())
     }
 
     /// Fails if a flag would write an encrypted state into a clear file.
@@ -127,6 +149,7 @@ fn to_save(inputs: Inputs, variables: BTreeMap<String, Data>) -> TerraformInputs
         time: inputs.plan_time,
         dialect: inputs.dialect,
         release: inputs.release,
+        backend: None,
     }
 }
 

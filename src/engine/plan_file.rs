@@ -8,7 +8,7 @@ use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
 use std::fs::{self, File, Permissions};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
@@ -75,7 +75,10 @@ impl PlanFile {
     /// # Errors
     /// Fails if the file is not a saved plan.
     pub(crate) fn read(&self, context: &Context) -> Result<SavedPlanData, Error> {
-        let read = context.files().live().read(&self.absolute);
+        self.parse(context, context.files().live().read(&self.absolute))
+    }
+
+    fn parse(&self, context: &Context, read: io::Result<Vec<u8>>) -> Result<SavedPlanData, Error> {
         let bytes = read.map_err(|error| match error.kind() {
             io::ErrorKind::NotFound if self.given.is_relative() => {
                 "does not exist in the root".to_owned()
@@ -173,8 +176,15 @@ impl PlanFile {
         }
 
         // Where files can't be locked a mark may be lost, which makes the plan stale.
-        let _turn = self.lock(context);
-        let mut saved = self.read(context)?;
+        let turn = self.lock(context);
+        let mut saved = match turn.as_ref() {
+            // On an SMB share, the lock denies a read through any other descriptor.
+            Ok(mut file) => {
+                let mut bytes = Vec::new();
+                self.parse(context, file.read_to_end(&mut bytes).map(|_| bytes))?
+            }
+            Err(_) => self.read(context)?,
+        };
         if saved.plan.header != known.plan.header {
             return Err(Error::failed(format!("{self} holds another plan by now")));
         }
@@ -191,8 +201,10 @@ impl PlanFile {
     /// Locks the file against other commands. Each change replaces the file.
     fn lock(&self, context: &Context) -> io::Result<File> {
         loop {
-            let file = File::open(&self.absolute)?;
-            context.lock_file(&file, self)?;
+            // NFS locks only a file that is open for writing. A read-only one can still be replaced.
+            let writable = File::options().read(true).write(true).open(&self.absolute);
+            let file = writable.or_else(|_| File::open(&self.absolute))?;
+            context.wait_for_lock(|| file.try_lock(), self)?;
             if file.metadata()?.ino() == fs::metadata(&self.absolute)?.ino() {
                 return Ok(file);
             }

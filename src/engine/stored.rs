@@ -122,8 +122,10 @@ impl StoredPlan<'_> {
         store.author(&self.summary)?;
         let status = context.wait(store.locker.plan_status(&self.summary))?;
 
-        let mut document =
-            PlanDocument::new(store.read(context, &self.summary, &status.progress)?);
+        let mut saved = store.read(context, &self.summary, &status.progress)?;
+        store.hide_new_secrets(context, &mut saved.plan)?;
+
+        let mut document = PlanDocument::new(saved);
         document.id = Some(self.summary.id.clone());
         document.apply_command = Some(apply_command(&self.summary));
         Ok((document, status))

@@ -65,7 +65,17 @@ impl<'a> NewFile<'a> {
 
     /// Takes the path, or fails if a file has it.
     pub fn create(self) -> io::Result<()> {
-        self.draft.persist_noclobber(self.path)?;
+        let Err(refused) = self.draft.persist_noclobber(self.path) else {
+            return Ok(());
+        };
+        if refused.error.kind() == io::ErrorKind::AlreadyExists {
+            return Err(refused.error);
+        }
+
+        // Some network mounts have neither hard links nor a rename that refuses. There an empty
+        // file reserves the path.
+        File::create_new(self.path)?;
+        refused.file.persist(self.path)?;
         Ok(())
     }
 }

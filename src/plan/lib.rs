@@ -17,7 +17,7 @@ pub mod coverage;
 pub mod decide;
 pub mod document;
 pub mod drift;
-mod gzip;
+pub mod gzip;
 pub mod ignored;
 pub mod known_types;
 pub mod normal;

@@ -64,6 +64,18 @@ pub struct TerraformInputs {
     /// The minor release of that tool, if the state names one that matters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<u32>,
+    /// The backend that the folder was initialised for, if the plan says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backend: Option<PlannedBackend>,
+}
+
+/// The place of Terraform's state that a plan was made for.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PlannedBackend {
+    /// Its path or URL, for messages.
+    pub name: String,
+    /// Its digest.
+    pub digest: String,
 }
 
 impl PlanInputs {

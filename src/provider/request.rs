@@ -14,6 +14,17 @@ pub struct Identity {
     pub data: Data,
 }
 
+impl Identity {
+    /// Returns true if no attribute has a value. A create that fails may return such an identity,
+    /// which the same plugin then refuses to read.
+    pub(crate) fn is_empty(&self) -> bool {
+        match &self.data {
+            Data::Map(attributes) => attributes.values().all(Data::is_null),
+            other => other.is_null(),
+        }
+    }
+}
+
 /// A request to read the current state of an object.
 #[derive(Clone, Debug, Default)]
 pub struct ReadRequest {

@@ -148,9 +148,21 @@ pub fn markdown(plan: &Plan, report: &PlanFacts, style: Style, max_bytes: usize)
         limit: max_bytes.max(MIN_BYTES) - NOTE_BYTES,
         left_out: Vec::new(),
     };
-    let for_review = page.measure(|page| push_review(page, plan, report));
-    let unnamed_destroys = push_summary(&mut page, plan, &destroys, for_review);
-    push_review(&mut page, plan, report);
+
+    // The facts say how to apply the plan, so no list above them may take their room.
+    let for_facts = page.measure(|page| push_facts(page, plan, report));
+    let for_facts = for_facts.min(page.budget() / 2);
+    let for_others = page.measure(|page| {
+        push_refusals(page, report);
+        push_warnings(page, plan, report);
+    });
+    let mut unnamed_destroys = 0;
+    page.within(page.budget() - for_facts, |page| {
+        unnamed_destroys = push_summary(page, plan, &destroys, for_others);
+        push_refusals(page, report);
+    });
+    push_facts(&mut page, plan, report);
+    push_warnings(&mut page, plan, report);
 
     let rest = Some(plan::other_changes(plan, style)).filter(|text| !text.is_empty());
     let rest = rest
@@ -213,7 +225,10 @@ fn push_summary(page: &mut Page, plan: &Plan, destroys: &[&Change], reserved: us
             let listed = destroys
                 .iter()
                 .map(|it| Destroy::new(plan.address_of(it), plan, it));
-            unnamed = push_destroys(page, &Vec::from_iter(listed));
+            let listed = Vec::from_iter(listed);
+            page.within(page.budget().saturating_sub(2 * CAUTION_BYTES), |page| {
+                unnamed = push_destroys(page, &listed);
+            });
             missing = section.lines.iter().filter(|it| it.depth > 0).count();
         }
     }
@@ -271,10 +286,13 @@ fn list_item(line: &Line) -> String {
     format!("{}- {text}\n", "  ".repeat(line.depth))
 }
 
-/// Adds the refusals of policies, the facts for reviewers and the warnings.
-fn push_review(page: &mut Page, plan: &Plan, report: &PlanFacts) {
+fn push_refusals(page: &mut Page, report: &PlanFacts) {
     let refusals = report.refusals.iter().map(|text| fenced("text", text));
     page.section("#### Refused by policies\n\n", "refusal", refusals);
+}
+
+/// Adds the facts for reviewers.
+fn push_facts(page: &mut Page, plan: &Plan, report: &PlanFacts) {
     let header = &plan.header;
     let own = [
         ("Reason", header.reason.clone()),
@@ -289,7 +307,9 @@ fn push_review(page: &mut Page, plan: &Plan, report: &PlanFacts) {
         "fact",
         facts.map(|(label, value)| format!("- {label}: {}\n", code(&value))),
     );
+}
 
+fn push_warnings(page: &mut Page, plan: &Plan, report: &PlanFacts) {
     // A provider may warn of every resource, and must not crowd out the changes.
     let warnings = plan.summary.left_line().into_iter();
     let warnings = report.warnings.iter().cloned().chain(warnings);

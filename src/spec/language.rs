@@ -49,6 +49,12 @@ pub trait Language: Send {
         None
     }
 
+    /// Returns the configuration of each node as it is, and with other bytes from `base64gzip`.
+    /// Returns `None` unless the tool that has written the state packs otherwise than pravo does.
+    fn configs_with_other_gzip(&mut self, _nodes: &[Address]) -> Option<Vec<[Data; 2]>> {
+        None
+    }
+
     /// Returns the configuration of a provider instance.
     ///
     /// # Errors
@@ -102,6 +108,9 @@ pub trait Language: Send {
     fn condition_texts(&self, _address: &Address) -> Vec<String> {
         Vec::new()
     }
+
+    /// Says if an apply has yet to change the object that is filled in for a node.
+    fn set_pending(&mut self, _address: &Address, _is_pending: bool) {}
 
     /// Sets the parts of a node's object that are sensitive although its schema does not say so.
     fn mark(&mut self, _address: &Address, _paths: Vec<AttributePath>) {}

@@ -28,6 +28,7 @@ pub mod settings;
 mod sketch;
 mod specified;
 pub mod suite;
+mod tags;
 pub mod terraform;
 #[cfg(test)]
 mod testing;
@@ -61,5 +62,6 @@ pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
 pub use sketch::Sketch;
 pub use specified::Specified;
+pub use tags::DeclaredTags;
 pub use undeclared::Undeclared;
 pub use unread::refuse_unread_files;

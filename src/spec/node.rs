@@ -174,6 +174,9 @@ pub struct OutputDecl {
     pub sensitive: bool,
     /// The nodes its value reads, sorted.
     pub dependencies: Vec<Address>,
+    /// All that it names and that may have instances, even if it has none now: the blocks and calls
+    /// of Terraform's language, or the top-level fields in CUE. They are sorted.
+    pub loops: Vec<String>,
     /// The position of its declaration.
     pub position: Option<Position>,
 }

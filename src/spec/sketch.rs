@@ -5,7 +5,7 @@ use crate::cue::generate::module_of_import;
 use crate::cue::modules;
 use crate::settings::{LoadScope, without_comments, words};
 use crate::terraform::CUE_FILE;
-use crate::{LoadOptions, SpecErrors, Specification};
+use crate::{DeclaredTags, LoadOptions, SpecErrors, Specification};
 use pravo_cue_load::decode;
 use pravo_terraform::{Host, Inputs, MAX_BYTES};
 use std::collections::BTreeSet;
@@ -23,10 +23,8 @@ pub struct Sketch {
     pub uses: BTreeSet<PathBuf>,
     /// The names of its variables, or `None` if mistakes may hide some.
     variables: Option<BTreeSet<String>>,
-    /// The tags that take a value.
-    tags: BTreeSet<String>,
-    /// The tags that stand alone: short forms, and the conditions of `@if`.
-    bare_tags: BTreeSet<String>,
+    /// The tags that it declares.
+    pub tags: DeclaredTags,
 }
 
 impl Sketch {
@@ -52,7 +50,7 @@ impl Sketch {
             variables: folder.variables,
             ..Self::default()
         };
-        sketch.add_tags(&settings);
+        sketch.tags.add_file(&settings);
         Ok(sketch)
     }
 
@@ -67,10 +65,15 @@ impl Sketch {
         let cache = options.modules.as_deref();
         let imports = pravo_cue_load::survey(&options.disk(), &options.root, cache, &mut |file| {
             let text = code(file.bytes);
+            let is_of_other_module = cache.is_some_and(|it| file.directory.starts_with(it))
+                || file.directory.iter().any(|it| it == "cue.mod");
             if file.is_imported {
                 sketch.uses.insert(file.directory.to_owned());
-            } else {
-                sketch.add_tags(&text);
+            }
+            if !file.is_imported {
+                sketch.tags.add_file(&text);
+            } else if !is_of_other_module {
+                sketch.tags.add_conditions(&text);
             }
 
             // A directory above may be a root of its own, from which `init` separates this one.
@@ -100,37 +103,6 @@ impl Sketch {
     /// Returns true if `-var` may set a variable of this name.
     pub fn takes_variable(&self, name: &str) -> bool {
         self.variables.as_ref().is_none_or(|all| all.contains(name))
-    }
-
-    /// Returns true if it declares a tag, which is given as for `-t`.
-    pub fn takes_tag(&self, tag: &str) -> bool {
-        match tag.split_once('=') {
-            Some((name, _)) => self.tags.contains(name),
-            None => self.bare_tags.contains(tag),
-        }
-    }
-
-    fn add_tags(&mut self, text: &str) {
-        let arguments_of = |attribute| {
-            text.split(attribute)
-                .skip(1)
-                .filter_map(|it| it.lines().next())
-        };
-
-        for line in arguments_of("@tag(") {
-            let arguments = line.split(')').next().unwrap_or_default();
-            let mut arguments = arguments.split(',').map(|it| it.replace([' ', '"'], ""));
-            self.tags.extend(arguments.next());
-
-            for argument in arguments {
-                let forms = argument.strip_prefix("short=").into_iter();
-                self.bare_tags
-                    .extend(forms.flat_map(|it| it.split('|')).map(str::to_owned));
-            }
-        }
-        for condition in arguments_of("@if(") {
-            self.bare_tags.extend(words(condition).map(str::to_owned));
-        }
     }
 }
 

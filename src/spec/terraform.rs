@@ -227,6 +227,10 @@ impl Language for Folder {
         self.evaluation.configs_with(objects, nodes).ok()
     }
 
+    fn configs_with_other_gzip(&mut self, nodes: &[Address]) -> Option<Vec<[Data; 2]>> {
+        self.evaluation.configs_with_other_gzip(nodes)
+    }
+
     fn provider_config(&mut self, key: &str, _: &Schema) -> Result<Data, SpecErrors> {
         let provider = self.provider(key)?;
         let config = self.evaluation.provider_config(provider)?;
@@ -287,6 +291,10 @@ impl Language for Folder {
     fn condition_texts(&self, address: &Address) -> Vec<String> {
         let node = self.evaluation.find_node(address);
         node.map_or_else(Vec::new, |it| self.evaluation.condition_texts(it))
+    }
+
+    fn set_pending(&mut self, address: &Address, is_pending: bool) {
+        self.evaluation.set_pending(address, is_pending);
     }
 
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {

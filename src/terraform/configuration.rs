@@ -7,6 +7,7 @@ mod backend;
 mod constants;
 mod encryption;
 mod inputs;
+mod package;
 mod sketch;
 
 pub use backend::Backend;
@@ -77,6 +78,8 @@ pub(crate) struct Called {
     pub(crate) caller: Option<(usize, usize)>,
     /// The module of each of its calls.
     pub(crate) children: Vec<usize>,
+    /// The directory of the package that it was downloaded with, unless it is the user's own.
+    package: Option<String>,
 }
 
 impl Called {
@@ -154,7 +157,7 @@ impl Configuration {
         }
         let root = read_called(&*host, &directory, &files)?;
 
-        let configuration = Self {
+        let mut configuration = Self {
             values: root
                 .variables
                 .iter()
@@ -163,6 +166,7 @@ impl Configuration {
             called_as: Some(module.key.clone()),
             ..Self::of(host, inputs, root)
         };
+        configuration.modules[ROOT].package = package::of(module, &directory, None);
         configuration.with_modules(locate)
     }
 
@@ -177,6 +181,7 @@ impl Configuration {
             path: Vec::new(),
             caller: None,
             children: Vec::new(),
+            package: None,
         };
         Self {
             host,
@@ -252,10 +257,11 @@ impl Configuration {
                 self.check_limits(&path)
                     .map_err(|error| error.at(call.span.clone()))?;
 
-                let text = self
-                    .directory_of(parent, call, &path, locate)
+                let found = self.directory_of(parent, call, &path, locate);
+                let package = found.as_ref().ok().and_then(|(_, it)| it.clone());
+                let text = found
                     .map_err(Vec::from)
-                    .and_then(|directory| self.module_in(directory, call, by_directory))
+                    .and_then(|(directory, _)| self.module_in(directory, call, by_directory))
                     .or_else(&mut recover)?;
 
                 let child = self.modules.len();
@@ -265,6 +271,7 @@ impl Configuration {
                     path,
                     caller: Some((parent, index)),
                     children: Vec::new(),
+                    package,
                 });
             }
             parent += 1;
@@ -359,13 +366,14 @@ impl Configuration {
         Ok(())
     }
 
+    /// Returns the directory of a called module, and that of its package if it was downloaded.
     fn directory_of(
         &self,
         parent: usize,
         call: &Call,
         path: &[String],
         locate: &mut Locate<'_>,
-    ) -> Result<String> {
+    ) -> Result<(String, Option<String>)> {
         let constants = Constants::new(self, parent);
         let wrong = |problem: String| {
             call.source
@@ -389,7 +397,11 @@ impl Configuration {
             source,
             version,
         };
-        find_directory(&*self.host, &self.text(parent).directory, &module, locate).map_err(wrong)
+        let caller = &self.modules[parent];
+        let directory =
+            find_directory(&*self.host, &caller.text.directory, &module, locate).map_err(wrong)?;
+        let package = package::of(&module, &directory, caller.package.as_deref());
+        Ok((directory, package))
     }
 
     /// Returns the providers that any module needs, by their sources.

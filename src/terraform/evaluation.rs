@@ -15,6 +15,7 @@ mod commands;
 mod decode;
 mod edges;
 mod expand;
+mod files_before_apply;
 mod frame;
 mod gates;
 mod imports;
@@ -27,6 +28,7 @@ mod provider_functions;
 mod remote_reads;
 mod remote_state;
 mod report;
+mod seen_secrets;
 mod tree;
 mod validation;
 mod variables;
@@ -55,11 +57,15 @@ use crate::value::{Marks, Value};
 use cells::{Cell, Cells};
 use decode::{Ephemerals, decode};
 use frame::{Frame, Owner};
+use pravo_model::meta::Dialect;
 use pravo_model::{Address, AttributePath, Block, Data, Diagnostic, Position, Type};
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::cell::RefCell;
 use std::sync::Arc;
 use tree::Tree;
+
+/// The minor release of OpenTofu from which `base64gzip` gives other bytes.
+const OTHER_GZIP_SINCE: u32 = 13;
 
 /// An evaluation of a folder. Nodes, providers and outputs are named by their indexes in the last
 /// [`Outline`].
@@ -83,12 +89,16 @@ pub struct Evaluation {
     is_lenient: bool,
     /// If false, the outputs of other roots are unknown.
     reads_states: bool,
+    awaited_changes: remote_state::AwaitedChanges,
     /// The trace, while the edges are being found.
     trace: Option<Trace>,
     /// The results that the search for edges can use again.
     found: edges::Found,
     /// The mistakes that a validation has found, and that OpenTofu's lets pass.
     doubts: RefCell<Vec<Diagnostic>>,
+    seen_secrets: RefCell<seen_secrets::SeenSecrets>,
+    /// True while `base64gzip` gives other bytes than usual.
+    packs_otherwise: bool,
     /// During an apply, the result of each call such as `uuid()`.
     impure: Option<RefCell<FxHashMap<(Owner, Site), Value>>>,
 }
@@ -126,6 +136,7 @@ impl Evaluation {
     ) -> Result<Self, Diagnostic> {
         let mut other = Self::of(Arc::clone(&self.program));
         other.reads_states = self.reads_states;
+        other.awaited_changes = self.awaited_changes.clone();
         for (address, schema, object) in objects {
             other
                 .objects
@@ -146,9 +157,12 @@ impl Evaluation {
             passed_gates: FxHashSet::default(),
             is_lenient: false,
             reads_states: false,
+            awaited_changes: remote_state::AwaitedChanges::default(),
             trace: None,
             found: edges::Found::default(),
             doubts: RefCell::default(),
+            seen_secrets: RefCell::default(),
+            packs_otherwise: false,
             impure: None,
         }
     }
@@ -205,11 +219,13 @@ impl Evaluation {
         self.tree.by_address.get(address).copied()
     }
 
-    /// Gives `timestamp`, `uuid` and `bcrypt` their values from now on.
+    /// Gives `timestamp`, `uuid` and `bcrypt` their values from now on. What does not wait for a
+    /// resource keeps the files as they are now.
     pub fn begin_apply(&mut self) {
         self.impure = Some(RefCell::default());
         self.passed_gates.clear();
         self.cells.clear();
+        self.read_files_before_apply();
     }
 
     /// Checks the preconditions of a node, and returns its configuration.
@@ -218,7 +234,34 @@ impl Evaluation {
     /// Fails if a condition is false, or a value is wrong.
     pub fn config(&mut self, node: usize) -> Result<Config, Diagnostic> {
         self.check_conditions(node, &self.resource_of(node).preconditions)?;
-        Ok(self.config_with_marks(node)?)
+        let config = self.config_with_marks(node)?;
+        Ok(self.with_seen_secrets(config))
+    }
+
+    fn with_seen_secrets(&self, mut config: Config) -> Config {
+        config.newly_seen_secrets = self.seen_secrets.borrow_mut().take_new();
+        config
+    }
+
+    /// Returns the configuration of each node twice: as it is, and with other bytes from
+    /// `base64gzip`. Returns `None` unless the tool of the state packs otherwise than pravo does.
+    pub fn configs_with_other_gzip(&mut self, nodes: &[Address]) -> Option<Vec<[Data; 2]>> {
+        let inputs = &self.configuration().inputs;
+        if inputs.dialect != Dialect::OpenTofu || inputs.release < Some(OTHER_GZIP_SINCE) {
+            return None;
+        }
+
+        let nodes = Vec::from_iter(nodes);
+        let mut configs = |packs_otherwise| {
+            self.packs_otherwise = packs_otherwise;
+            self.cells.clear();
+            self.configs_with(std::iter::empty(), &nodes).ok()
+        };
+        let (others, own) = (configs(true), configs(false));
+        let pairs = own?.into_iter().zip(others?);
+        Some(Vec::from_iter(pairs.map(|(own, other)| {
+            [own, other].map(Option::unwrap_or_default)
+        })))
     }
 
     /// Returns the configurations that some nodes would have if others had these objects, without
@@ -312,6 +355,7 @@ impl Evaluation {
             .content
             .check_required(schema)
             .and_then(|()| decode(&mut evaluator, &block.content, schema, Ephemerals::Anywhere));
+        let config = config.map(|it| self.with_seen_secrets(it));
         config.map_err(|error| {
             let error = error.inside(|| format!("provider {}", instance.key));
             match &block.written {
@@ -434,9 +478,14 @@ impl Evaluation {
         for node in 0..self.tree.nodes.len() {
             if self.resource_of(node).category.has_record() {
                 self.objects.remove(&self.tree.nodes[node].address);
+                self.cells.invalidate(Cell::Object(node));
             }
         }
-        self.cells.clear();
+
+        // An apply keeps what it has read from files.
+        if self.impure.is_none() {
+            self.cells.clear();
+        }
     }
 
     fn invalidate(&mut self, address: &Address) {

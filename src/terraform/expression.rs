@@ -45,6 +45,19 @@ pub(crate) trait Scope {
     /// Returns the one result of a call such as `uuid()`, or `None` before the apply.
     fn once(&self, site: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>>;
 
+    /// Fails if a function may not look at a path.
+    fn check_readable(&self, _path: &str) -> Result<()> {
+        Ok(())
+    }
+
+    /// Notes a result that has marks.
+    fn note_secrets(&self, _value: &Value) {}
+
+    /// Returns true if `base64gzip` has to give other bytes, to show what depends on them.
+    fn packs_otherwise(&self) -> bool {
+        false
+    }
+
     /// Returns true in an instance of a block with `count` or `for_each`.
     fn has_key(&self) -> bool {
         false
@@ -186,6 +199,9 @@ impl<'a> Evaluator<'a> {
         });
 
         let value = result.map_err(|error| error.at(self.span(expr)))?;
+        if let Some(scope) = self.scope.filter(|_| !value.all_marks().is_empty()) {
+            scope.note_secrets(&value);
+        }
         Ok(self.note_result(expr, value, first_operand))
     }
 

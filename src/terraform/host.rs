@@ -157,6 +157,14 @@ pub trait Installation: Send + Sync {
         state: RemoteState,
         read: &OutputNames,
     ) -> Result<Vec<RemoteOutput>, String>;
+
+    /// Like [`Installation::remote_outputs`], and reads the state again as it is now.
+    ///
+    /// # Errors
+    /// Fails with a message if its state can't be read.
+    fn current_remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
+        self.remote_outputs(state, &OutputNames::default())
+    }
 }
 
 /// The arguments of a `terraform_remote_state`.
@@ -180,6 +188,7 @@ pub struct RemoteBlock {
 }
 
 /// An output of another root.
+#[derive(Clone)]
 pub struct RemoteOutput {
     /// Its name.
     pub name: String,

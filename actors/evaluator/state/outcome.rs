@@ -16,6 +16,7 @@ impl EvalState {
         reached: bool,
     ) -> NodeOutcome {
         let outcome = self.outcome(index, &published, reached);
+        self.note_refreshed(index, &published);
         self.enter(index, published);
         outcome
     }

@@ -1,9 +1,9 @@
 //! The secrets that a run knows, and which of them went into each node and provider.
 
-use super::EvalState;
+use super::{EvalState, PublishedValue};
 use crate::graph::ResourceGraph;
 use crate::secrets::{NodeSecrets, Secrets, strings};
-use pravo_model::{Address, Block, Data, Record};
+use pravo_model::{Address, Block, Data, Mode, Record};
 use pravo_spec::{SensitiveInputs, SpecErrors};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
@@ -30,6 +30,10 @@ pub(super) struct SecretFlow {
     has_sources: bool,
     nodes: FxHashMap<Address, Arc<NodeSecrets>>,
     providers: FxHashMap<String, Arc<NodeSecrets>>,
+    /// The sensitive strings that Terraform's language has met, which other values may contain.
+    seen: Secrets,
+    /// The objects that this plan has read for the records that mark something.
+    refreshed: FxHashMap<Address, Arc<Data>>,
 }
 
 impl SecretFlow {
@@ -40,6 +44,21 @@ impl SecretFlow {
             || !graph.with_secrets.is_empty()
             || !graph.ephemerals.list.is_empty()
             || providers.any(|instance| instance.config.has_secrets);
+    }
+
+    /// Finds the secrets that the sensitive values of a configuration contain, such as a password
+    /// in a text of YAML.
+    fn add_origins(&mut self, inputs: &mut SensitiveInputs) {
+        for text in inputs.newly_seen.drain(..) {
+            self.seen.whole(&text);
+        }
+
+        let texts = inputs.values.iter().filter_map(|(_, it)| it.as_str());
+        for form in texts.flat_map(|it| self.seen.found_in(it)) {
+            let unescaped = serde_json::from_str(&format!("\"{form}\""));
+            let forms = [form.to_owned()].into_iter().chain(unescaped);
+            inputs.origins.extend(forms.map(Data::String));
+        }
     }
 }
 
@@ -75,6 +94,7 @@ impl EvalState {
     /// Collects the secrets again, because the records have changed.
     pub(super) fn reset_secrets(&mut self) {
         self.secrets = None;
+        self.flow.refreshed.clear();
         if let Some(log) = self.log_mask.clone() {
             let secrets = self.secrets();
             log.hide(|logged| logged.join(&secrets));
@@ -125,6 +145,38 @@ impl EvalState {
         }
         self.flow.nodes.insert(address.clone(), Arc::new(secrets));
         Ok(())
+    }
+
+    /// Takes the values that a refresh has found at the paths that a record marks. Somebody may
+    /// have rotated such a secret.
+    pub(super) fn note_refreshed(&mut self, index: usize, published: &PublishedValue) {
+        let found = match published {
+            PublishedValue::Planned {
+                object,
+                pending: false,
+                ..
+            } => object,
+            PublishedValue::Planned {
+                before: Some(object),
+                ..
+            } => object,
+            _ => return,
+        };
+        let record = self.input.records.at(index);
+        let Some(record) = record.filter(|it| it.mode == Mode::Managed) else {
+            return;
+        };
+        if record.extras.sensitive.is_empty() {
+            return;
+        }
+
+        let record = record.value.clone();
+        if let Some(secrets) = self.flow.nodes.get_mut(&record.addr) {
+            let block = &self.graph.nodes[index].typed.block;
+            Arc::make_mut(secrets).add_record(block, &record, found);
+        }
+        self.hide(|secrets| secrets.take_recorded(&record, found));
+        self.flow.refreshed.insert(record.addr, Arc::clone(found));
     }
 
     /// Returns true if the configuration of a node, which has just been evaluated, makes a recorded
@@ -239,8 +291,9 @@ impl EvalState {
         &mut self,
         block: &Block,
         config: &Data,
-        inputs: SensitiveInputs,
+        mut inputs: SensitiveInputs,
     ) -> NodeSecrets {
+        self.flow.add_origins(&mut inputs);
         let given = NodeSecrets::of_config(block, config, inputs);
         self.hide(|secrets| {
             secrets.take(block, config);
@@ -259,6 +312,9 @@ impl EvalState {
         if record.extras.sensitive.is_empty() && !self.graph.nodes[index].typed.has_secrets {
             return None;
         }
-        Some((record, self.recorded(index).ok()??))
+        match self.flow.refreshed.get(&record.addr) {
+            Some(found) => Some((record, Data::clone(found))),
+            None => Some((record, self.recorded(index).ok()??)),
+        }
     }
 }

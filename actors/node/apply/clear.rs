@@ -1,4 +1,4 @@
-//! Destroys deposed objects.
+//! Destroys deposed objects, and keeps a destroy from removing an object that was created first.
 
 use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
@@ -14,7 +14,7 @@ use pravo_model::{
     Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, TouchedNode,
     syntax,
 };
-use pravo_plan::decide::same;
+use pravo_plan::decide::same::{self, Sameness};
 use pravo_plan::drift::{ReadBack, ReadResult, read_back};
 use pravo_provider::ApplyRequest;
 use pravo_store::Versioned;
@@ -112,35 +112,91 @@ impl Run<'_> {
             return Ok(DeposedOutcome::Left);
         }
 
-        let typed = &provider.typed;
-        let new = typed
-            .object(present)
-            .map_err(|error| self.unrecordable(&error))?;
-
-        // A provider may derive the ID from the name. The "new" object of a replacement is then the
-        // old one, and destroying the old one would remove what was just created.
-        let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
-        let pair = same::DeposedPair {
-            old: &stored.data,
-            found: &found.data,
-            new: &new,
-            identities: identity.as_ref().zip(present.extras.identity.as_ref()),
-            is_same_instance: record.origin.provider_key == present.origin.provider_key,
-        };
-        if pair.is_one_object(&typed.block) {
-            self.report.warnings.push(Diagnostic::warning(format!(
-                "{}: the old object turned into the new one, so it is not destroyed",
-                self.name()
-            )));
-            return Ok(DeposedOutcome::Left);
-        }
-
-        let outcome = if pair.may_be_one_object() {
-            DeposedOutcome::DestroyedWithDoubt
-        } else {
-            DeposedOutcome::Destroyed
+        let outcome = match self.compare_with_new(&client, &record, &stored, &found, present)? {
+            Sameness::Same => {
+                self.report.warnings.push(Diagnostic::warning(format!(
+                    "{}: the old object turned into the new one, so it is not destroyed",
+                    self.name()
+                )));
+                return Ok(DeposedOutcome::Left);
+            }
+            Sameness::Unknown => DeposedOutcome::DestroyedWithDoubt,
+            Sameness::Different => DeposedOutcome::Destroyed,
         };
         self.delete_object(&client, found).await.map(|()| outcome)
+    }
+
+    /// Compares what a read of an old object has `found` with an object that was created beside it.
+    ///
+    /// A provider may derive the ID from the name. The "new" object is then the old one, and
+    /// destroying the old one would remove what was just created.
+    fn compare_with_new(
+        &self,
+        client: &ResourceClient<'_>,
+        old_record: &Record,
+        old: &Object,
+        found: &Object,
+        new_record: &Record,
+    ) -> Result<Sameness, StepFailure> {
+        let new = client.typed.object(new_record);
+        let new = new.map_err(|error| self.unrecordable(&error))?;
+
+        let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
+        let pair = same::DeposedPair {
+            old: &old.data,
+            found: &found.data,
+            new: &new,
+            identities: identity.as_ref().zip(new_record.extras.identity.as_ref()),
+            is_same_instance: old_record.origin.provider_key == new_record.origin.provider_key,
+        };
+        Ok(pair.compare(&client.typed.block))
+    }
+
+    /// Returns true if a successor at another address was created first, and has taken the place of
+    /// an object. Its destroy is then left out, as in a replacement that creates first.
+    pub(super) async fn is_taken_by_successor(
+        &mut self,
+        client: &ResourceClient<'_>,
+        record: &Record,
+        old: &Object,
+    ) -> Result<bool, StepFailure> {
+        let Some(successor) = self.work.target.change.extras.successor.clone() else {
+            return Ok(false);
+        };
+        let Some(new) = self.made_record(&successor).await? else {
+            return Ok(false);
+        };
+
+        // A file whose content has changed counts as gone, and its destroy would still delete it.
+        let found = Box::pin(client.refresh(old)).await;
+        let (found, _) = found.map_err(|problem| self.provider_failed(problem))?;
+        let is_taken = found.data.is_null()
+            || self.compare_with_new(client, record, old, &found, &new)? == Sameness::Same;
+
+        if is_taken {
+            self.report.warnings.push(Diagnostic::warning(format!(
+                "{}: {} has taken the place of its object, so only its record is removed",
+                self.name(),
+                self.context.graph.spell(&successor)
+            )));
+        }
+        Ok(is_taken)
+    }
+
+    /// Returns the record at an address, if this apply has made its object.
+    async fn made_record(
+        &self,
+        address: &Address,
+    ) -> Result<Option<Versioned<Record>>, StepFailure> {
+        let found = self.context.locker.state().record(address).await;
+        let found = found.map_err(|error| StepFailure::Failed(error.into()))?;
+        Ok(found.filter(|versioned| {
+            // An earlier part of a saved plan may have made it.
+            let is_alike = |own: &Record| own.config_hash == versioned.config_hash;
+            let is_of_earlier_part = self.work.is_saved && self.recorded().is_some_and(is_alike);
+            !versioned.gone
+                && (versioned.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
+        }))
     }
 
     /// Finds the provider of a recorded object.
@@ -183,16 +239,7 @@ impl Run<'_> {
     /// Reads an object that may be the one that was destroyed just now. If it is gone, its record
     /// says so from now on, and the step fails.
     async fn check_survivor(&mut self, successor: &Address) -> Result<(), StepFailure> {
-        let found = self.context.locker.state().record(successor).await;
-        let found = found.map_err(|error| StepFailure::Failed(error.into()))?;
-        let is_made = |versioned: &Versioned<Record>| {
-            // An earlier part of a saved plan may have made it.
-            let is_alike = |own: &Record| own.config_hash == versioned.config_hash;
-            let is_of_earlier_part = self.work.is_saved && self.recorded().is_some_and(is_alike);
-            !versioned.gone
-                && (versioned.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
-        };
-        let Some(versioned) = found.filter(is_made) else {
+        let Some(versioned) = self.made_record(successor).await? else {
             // The successor has not been created yet, so this destroy cannot have removed it.
             return Ok(());
         };

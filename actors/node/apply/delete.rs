@@ -60,12 +60,15 @@ impl Run<'_> {
             }
         }
 
+        let is_taken = self.is_taken_by_successor(&client, &stored, &prior).await?;
         self.confirm_lock().await?;
-        if self.has_commands(ProvisionerPhase::Destroy) {
-            Box::pin(self.run_commands(ProvisionerPhase::Destroy, &prior.data)).await?;
-            self.confirm_lock().await?;
+        if !is_taken {
+            if self.has_commands(ProvisionerPhase::Destroy) {
+                Box::pin(self.run_commands(ProvisionerPhase::Destroy, &prior.data)).await?;
+                self.confirm_lock().await?;
+            }
+            self.destroy(&client, &prior, private, operation).await?;
         }
-        self.destroy(&client, &prior, private, operation).await?;
 
         if successor.is_some() {
             let gone = Write::Remove(self.address.clone(), stored.version);
@@ -75,6 +78,9 @@ impl Run<'_> {
             self.drop_record().await?;
         }
         self.report.destroyed = true;
+        if is_taken {
+            return Ok(());
+        }
         self.check_successor().await
     }
 

@@ -5,7 +5,8 @@ use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
 use crate::planner::results::PlanResults;
 use pravo_model::Address;
-use pravo_plan::ReplaceOrder;
+use pravo_plan::coverage::ties::{Effect, PlannedChange};
+use pravo_plan::{Change, ReplaceOrder};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
@@ -48,6 +49,14 @@ pub(super) fn find(
             if leads_to_change[*member] {
                 add(graph.graph.address(group), graph.graph.address(*member));
             }
+        }
+    }
+
+    // Each apply opens an ephemeral resource anew. In a ring, every sender needs all the others.
+    for senders in senders_by_ephemeral(graph, &work.changes).into_values() {
+        let next = senders.iter().cycle().skip(1);
+        for (sender, next) in senders.iter().zip(next).filter(|(one, other)| one != other) {
+            add(sender, next);
         }
     }
 
@@ -95,4 +104,30 @@ pub(super) fn find(
         *all = all.iter().cloned().chain(further).collect();
     }
     needs
+}
+
+/// Returns, for each ephemeral resource, the changes that may leave its value in their objects.
+fn senders_by_ephemeral<'a>(
+    graph: &'a ResourceGraph,
+    changes: &'a [Change],
+) -> BTreeMap<&'a Address, Vec<&'a Address>> {
+    let mut senders = BTreeMap::<_, Vec<_>>::new();
+    for change in changes.iter().filter(|it| !it.removed) {
+        let planned = PlannedChange {
+            before: change.before.as_deref(),
+            after: change.after.as_deref(),
+            write_only_set: &change.extras.write_only_set,
+            ..PlannedChange::with_effect(&change.address, change.action, Effect::Keeps)
+        };
+        let index = graph.index(&change.address);
+        for value in index
+            .into_iter()
+            .flat_map(|it| graph.ephemerals_sent_by(it))
+        {
+            if planned.may_send_secret() {
+                senders.entry(value).or_default().push(&change.address);
+            }
+        }
+    }
+    senders
 }

@@ -5,7 +5,7 @@ use crate::planner::context::RunContext;
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, Secrets, recorded_paths};
-use pravo_model::Record;
+use pravo_model::{PathSet, Record};
 use pravo_plan::{Change, Path};
 
 /// Returns the parts of an object that its record names as sensitive.
@@ -41,6 +41,16 @@ pub(in crate::planner) async fn mark(
             }
             let paths = &mut change.extras.sensitive_before;
             recorded.mark(&given.provider, block, object, paths);
+        }
+        if let (Some(node), Some(object)) = (&given.node, &change.before)
+            && !node.is_empty()
+        {
+            let marked = PathSet::from_iter(change.extras.sensitive_before.iter().cloned());
+            let mut copies = node.copies_in_old(block, object);
+            copies.retain(|path| !marked.covers(path));
+            if !copies.is_empty() {
+                change.extras.sensitive_before.extend(copies);
+            }
         }
         if let Some(object) = &change.after
             && (given.node.is_some() || !change.extras.sensitive_before.is_empty())

@@ -189,20 +189,10 @@ impl PlanRun<'_> {
     /// Warns of what the heading of a forgotten record does not say.
     pub(super) fn warn_of_forgotten(&mut self, record: &Record, why: &DestroyRefusal) {
         let address = &record.addr;
-        if let DestroyRefusal::AlsoHeld(other) = why {
-            // Two providers may use one account or two, and equal values don't tell which.
-            let digest = &record.extras.provider_config.digest;
-            let doubt = match self.results.records.get(other) {
-                Some(other) if other.extras.provider_config.digest != *digest => {
-                    "; that is not so if their providers use different accounts, and you then have \
-                     to delete the object yourself"
-                }
-                _ => "",
-            };
-
+        if matches!(why, DestroyRefusal::AlsoHeld(_)) {
             let why = self.context.graph.refusal_text(address, why);
             let text = format!(
-                "{} is forgotten and not destroyed, because {why}{doubt}",
+                "{} is forgotten and not destroyed, because {why}",
                 self.spell(address)
             );
             self.results.warn(address, text);

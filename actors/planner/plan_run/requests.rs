@@ -29,8 +29,8 @@ impl PlanRun<'_> {
             .index(address)
             .map(|index| graph.nodes[index].decl.mode)
         {
-            Some(Mode::Managed) if is_recorded => return Ok(()),
-            Some(Mode::Managed) => "it does not exist yet, and is created without the flag",
+            // A resource without a record is created, or is imported and then replaced.
+            Some(Mode::Managed) => return Ok(()),
             Some(Mode::Data) => "it is a data source; only resources are replaced",
             // It is refused as held.
             None if is_recorded && graph.undecided.contains(address.as_str()) => return Ok(()),

@@ -3,7 +3,7 @@
 
 use crate::Remark;
 use crate::scope::Scope;
-use pravo_hcl::{Block, Item};
+use pravo_hcl::{Block, Item, Kind};
 
 /// Describes how `adopt` handles a block or an argument.
 enum Fate {
@@ -42,6 +42,10 @@ fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
     match (block.name.as_str(), name) {
         ("module", _) if matches!(item, Item::Attribute(_)) => Fate::Translated,
         (_, "lifecycle") | ("variable", "validation") => Fate::ByItem,
+        (_, "provisioner") if runs_on_destroy(item) => Fate::Remarked(
+            Remark::LOST_CLEANUP,
+            "CUE has no provisioners, so a destroy would not run this one.".to_owned(),
+        ),
         (_, "provisioner") => {
             let text = "CUE has no provisioners, so this one is left out. Move its work to the \
                         image or to a script.";
@@ -78,6 +82,10 @@ fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
             Fate::Translated
         }
 
+        ("terraform", "encryption") if is_enforced(item) => Fate::Remarked(
+            Remark::LOST_ENCRYPTION,
+            "this block enforces encryption, and the new state would be in the clear.".to_owned(),
+        ),
         ("terraform", "encryption") => {
             let text = "the encryption block is left out, so the new state is not encrypted. Run \
                         \"pravo protect init --encrypt\".";
@@ -86,6 +94,26 @@ fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
         ("terraform", _) => Fate::Remarked("argument", format!("{name} is left out.")),
         _ => Fate::Remarked("argument", left_out(name)),
     }
+}
+
+/// Returns true for a provisioner with `when = destroy`, which may be in quotes.
+fn runs_on_destroy(provisioner: &Item) -> bool {
+    let Item::Block(block) = provisioner else {
+        return false;
+    };
+    block.body.get("when").is_some_and(|when| {
+        matches!(&*when.kind, Kind::Name(word) if word == "destroy")
+            || when.as_str() == Some("destroy")
+    })
+}
+
+/// Returns true if an `encryption` block may enforce encryption for states or plans.
+fn is_enforced(encryption: &Item) -> bool {
+    let Item::Block(block) = encryption else {
+        return false;
+    };
+    let mut rules = block.body.blocks().filter_map(|it| it.body.get("enforced"));
+    rules.any(|rule| *rule.kind != Kind::Bool(false))
 }
 
 fn left_out(name: &str) -> String {

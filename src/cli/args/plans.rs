@@ -121,7 +121,7 @@ pub(crate) struct FormatFlags {
     /// Print a summary in place of the diffs: destroys, equal changes, and what causes what
     #[arg(long, conflicts_with_all = ["json", "format"], help_heading = OUTPUT)]
     pub(crate) summary: bool,
-    /// Print the plan as markdown, html or terraform-json, and all else on standard error
+    /// Print the plan as markdown, html, json or terraform-json, and all else on standard error
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "json")]
     #[arg(help_heading = OUTPUT)]
     pub(crate) format: Option<Format>,
@@ -130,7 +130,7 @@ pub(crate) struct FormatFlags {
     #[arg(value_parser = clap::value_parser!(u32).range(MIN_BYTES as i64..))]
     #[arg(help_heading = OUTPUT)]
     pub(crate) max_bytes: Option<u32>,
-    /// With --json or --format terraform-json: hide sensitive values
+    /// With --json, --format json or --format terraform-json: hide sensitive values
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) redact: bool,
 }
@@ -140,6 +140,7 @@ pub(crate) struct FormatFlags {
 pub(crate) enum Format {
     Markdown,
     Html,
+    Json,
     TerraformJson,
 }
 

@@ -10,6 +10,7 @@ use super::why::Explanations;
 use crate::args::{self, AllRoots, PlanningFlags};
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
+use crate::question::Place;
 use crate::report::ManyRoots;
 use pravo_engine::roots::{Report, Root, RootEvent, Roots, RootsOptions, Status};
 use pravo_engine::{
@@ -235,8 +236,10 @@ fn preview_and_apply(
         });
     }
 
+    let asking = roots.projects().filter(|_| !doing.auto_approve);
+    let place = Place::of(asking.map(|(_, project)| project))?;
     let is_confirmed = |question: String| doing.auto_approve || confirm(context, &question);
-    if report.has_work() && !is_confirmed(first_question(&report, options.destroy)) {
+    if report.has_work() && !is_confirmed(first_question(&report, options.destroy, &place)) {
         context.ui.result("Apply cancelled; nothing was changed.\n");
         return Ok((Code::Error, Vec::new()));
     }
@@ -245,7 +248,8 @@ fn preview_and_apply(
         context.ui.progress("");
     }
     let applied = previews.apply(|root: &Root, plan: &PlanDocument| {
-        screen.new_plan(root, plan, || is_confirmed(context.reporter.question(plan)))
+        let question = context.reporter.question(plan, &place);
+        screen.new_plan(root, plan, || is_confirmed(question))
     })?;
     screen.applied(&applied);
     if let Some(error) = &applied.error {
@@ -263,12 +267,12 @@ fn preview_and_apply(
     ))
 }
 
-fn first_question(report: &Report, is_destroy: bool) -> String {
+fn first_question(report: &Report, is_destroy: bool, place: &Place) -> String {
     let with_work = report
         .roots
         .iter()
         .filter(|it| it.status == Status::Changes);
-    let roots = counted(with_work.count(), "root");
+    let roots = format!("{}{place}", counted(with_work.count(), "root"));
     if !is_destroy {
         return format!(
             "\nDo you want pravo to perform these actions in {roots}? Only \"yes\" is accepted: "

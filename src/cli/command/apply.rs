@@ -11,21 +11,12 @@ use crate::args;
 use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::question::Place;
 use crate::system;
 use pravo_engine::{
     Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose, Selection,
 };
 use std::time::Duration;
-
-/// The variables that make Terragrunt read state files itself.
-const FETCH_VARIABLES: [&str; 3] = [
-    "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE",
-    "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE",
-    "TG_EXPERIMENT",
-];
-
-/// The name that this has among Terragrunt's experiments.
-const FETCH_EXPERIMENT: &str = "dependency-fetch-output-from-state";
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
@@ -88,7 +79,7 @@ fn apply_saved(
     planning: PlanOptions,
 ) -> Result<Ending, Failure> {
     let project = &context.project;
-    refuse_mock_outputs(context)?;
+    context.project.refuse_mock_outputs()?;
 
     // Whoever types `-destroy` with an ordinary plan has mixed up two files.
     if context.global.folder.expects_destroy && !plan.read(project)?.as_document().is_destroy() {
@@ -149,33 +140,13 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
     plan_and_apply(context, &flags, options)?.report(context, TrunkJob::default(), Duration::ZERO)
 }
 
-/// Fails if Terragrunt reads the outputs of other units from their state files, and pravo
-/// does not write those. Terragrunt would pass on its mock outputs silently.
-fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
-    let is_on = |name: &&str| {
-        let value = system::variable(name).unwrap_or_default().to_lowercase();
-        matches!(value.as_str(), "true" | "t" | "1") || value.contains(FETCH_EXPERIMENT)
-    };
-    let Some(name) = FETCH_VARIABLES.into_iter().find(is_on) else {
-        return Ok(());
-    };
-    if context.global.compat_mode != CompatMode::OpenTofu || context.project.publishes_tfstate() {
-        return Ok(());
-    }
-
-    Err(Failure::new(format!(
-        "{name} makes Terragrunt read state files, so mock or old outputs would be applied; turn \
-         that off, or let pravo write them with publish_tfstate = true in every unit's pravo.hcl"
-    )))
-}
-
 /// Completes the options of a plan that is to be applied. Fails if nobody can approve it.
 pub(super) fn prepare(
     context: &Context,
     arguments: &args::ApplyFlags,
     mut options: PlanOptions,
 ) -> Result<PlanOptions, Failure> {
-    refuse_mock_outputs(context)?;
+    context.project.refuse_mock_outputs()?;
 
     // OpenTofu takes the answer from a pipe too.
     let can_ask = system::stdin_is_terminal() || context.global.compat_mode == CompatMode::OpenTofu;
@@ -292,7 +263,8 @@ fn show_and_ask(
     }
 
     planned.pause();
-    let question = context.reporter.question(planned.as_document());
+    let place = Place::of([&context.project])?;
+    let question = context.reporter.question(planned.as_document(), &place);
     let answer = context.interrupts.question.ask(context.ui, &question);
     Ok(answer.as_deref() == Some("yes"))
 }

@@ -6,6 +6,7 @@
 use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::question::Place;
 use crate::report::Outcome;
 use pravo_engine::Diagnostic;
 use pravo_engine::state::Lock;
@@ -58,14 +59,19 @@ fn confirm(
     locks: usize,
     holder: &str,
 ) -> Result<(), Failure> {
+    if is_confirmed {
+        return Ok(());
+    }
+
     let question = format!(
-        "This releases {} of {}, who may still be running.\nOnly 'yes' is accepted.\n\n  \
+        "This releases {}{} of {}, who may still be running.\nOnly 'yes' is accepted.\n\n  \
          Enter a value: ",
         counted(locks, "lock"),
+        Place::of([&context.project])?,
         one_line(holder)
     );
-    let ask = || context.interrupts.question.ask(context.ui, &question);
-    if !is_confirmed && ask().as_deref() != Some("yes") {
+    let answer = context.interrupts.question.ask(context.ui, &question);
+    if answer.as_deref() != Some("yes") {
         return Err(Failure::new("cancelled; no lock was released"));
     }
     Ok(())

@@ -18,6 +18,8 @@ pub(super) fn print(ui: Ui, project: &Project, format_flags: FormatFlags, plan: 
             plan.to_markdown(ui.text_options(), limit)
         }),
         Some(Format::Html) => pravo_view::export(project, plan),
+        Some(Format::Json) if format_flags.redact => json(plan.to_json()),
+        Some(Format::Json) => json(plan.to_json_with_secrets()),
         Some(Format::TerraformJson) if format_flags.redact => json(plan.to_terraform_json(project)),
         Some(Format::TerraformJson) => json(plan.to_terraform_json_with_secrets(project)),
         None => return,

@@ -11,6 +11,7 @@ use super::{Outcome, Reporter, TypedOutputs, applied, export};
 use crate::args::{Command, Format, FormatFlags, GlobalFlags};
 use crate::exit::{Code, Failure};
 use crate::printer::Printer;
+use crate::question::Place;
 use crate::ui::Ui;
 use pravo_engine::{
     Applied, Diagnostic, Event, InitReport, Operation, PlanDocument, Project, State, Validation,
@@ -128,13 +129,13 @@ impl Reporter for OpenTofu {
         }
     }
 
-    fn question(&self, plan: &PlanDocument) -> String {
+    fn question(&self, plan: &PlanDocument, place: &Place) -> String {
         let question = if plan.is_destroy() {
-            "Do you really want to destroy all resources?"
+            "Do you really want to destroy all resources"
         } else {
-            "Do you want to perform these actions?"
+            "Do you want to perform these actions"
         };
-        format!("\n{question}\n  Type 'yes' to go ahead.\n\n  Enter a value: ")
+        format!("\n{question}{place}?\n  Type 'yes' to go ahead.\n\n  Enter a value: ")
     }
 
     fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {

@@ -3,6 +3,9 @@
 //! The file is written in place, because a Terraform that waits for the lock keeps it open. A
 //! complete copy lies beside it during the write. The writer holds the lock of that copy, on which
 //! pravo's readers and its other writers wait.
+//!
+//! On an SMB share, a lock denies IO through any other descriptor, even in the same process. So a
+//! file that this process has locked is read and written only through the descriptor of that lock.
 
 use crate::error::Error;
 use crate::invocation::write;
@@ -12,9 +15,13 @@ use pravo_model::{Diagnostic, NewFile};
 use pravo_spec::terraform::Tfstate;
 use serde::de::IgnoredAny;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+/// The descriptors through which this process has locked state files.
+static LOCKED: Mutex<Vec<Weak<File>>> = Mutex::new(Vec::new());
 
 /// Says who else may lock a file. Terraform never may.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +34,7 @@ pub(crate) enum LockMode {
 /// A state file on which this process holds the lock of the operating system.
 pub(crate) struct LockedFile {
     path: PathBuf,
-    file: File,
+    file: Arc<File>,
     /// True if the file was created only to be locked.
     is_new: bool,
 }
@@ -44,7 +51,13 @@ impl LockedFile {
         let is_new = !path.exists();
 
         match open(&path).and_then(|file| lock(&file, mode).map(|()| file)) {
-            Ok(file) => Ok(Some(Self { path, file, is_new })),
+            Ok(file) => {
+                let file = Arc::new(file);
+                let mut locked = LOCKED.lock().unwrap_or_else(PoisonError::into_inner);
+                locked.retain(|it| it.strong_count() > 0);
+                locked.push(Arc::downgrade(&file));
+                Ok(Some(Self { path, file, is_new }))
+            }
             Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
             Err(error) => Err(failure(&format!("lock {place} for writing"), &error)),
         }
@@ -61,6 +74,34 @@ impl LockedFile {
             fs::remove_file(&self.path).ok();
         }
     }
+}
+
+/// Returns the descriptor through which this process has locked the file at a path, if it has.
+fn locked_descriptor(path: &Path) -> Option<Arc<File>> {
+    let named = path.metadata().ok()?;
+    let is_named = |file: &Arc<File>| {
+        let held = file.metadata();
+        held.is_ok_and(|it| (it.dev(), it.ino()) == (named.dev(), named.ino()))
+    };
+    let locked = LOCKED.lock().unwrap_or_else(PoisonError::into_inner);
+    locked.iter().filter_map(Weak::upgrade).find(is_named)
+}
+
+/// Returns true if a shared lock of the file keeps its other holders from writing, as on an SMB
+/// share. Whatever fails here fails again when the lock is taken, and is reported there.
+pub(crate) fn has_mandatory_locks(storage: &Storage, place: &Tfstate) -> bool {
+    let is_write_denied = || -> io::Result<bool> {
+        let path = real_path(storage, place);
+        fs::create_dir_all(directory_of(&path))?;
+        let probe = tempfile::Builder::new()
+            .prefix(copy_of(&path).file_name().unwrap_or_default())
+            .tempfile_in(directory_of(&path))?;
+        lock(probe.as_file(), LockMode::Shared)?;
+
+        let written = probe.reopen()?.write_all_at(b"\n", 0);
+        Ok(written.is_err_and(|it| it.kind() == ErrorKind::PermissionDenied))
+    };
+    is_write_denied().unwrap_or(false)
 }
 
 /// Writes the file at `path` that describes a lock, unless it exists. Returns the holder that it
@@ -105,20 +146,25 @@ pub(crate) fn read(
 ) -> Result<Option<Vec<u8>>, pravo_store::Error> {
     let path = real_path(storage, place);
     let copy = copy_of(&path);
+    let unreadable = |source| pravo_store::Error::Io {
+        what: format!("read {place}"),
+        source,
+    };
+    let read_once = || match locked_descriptor(&path) {
+        Some(file) => read_all(&file).map(Some).map_err(unreadable),
+        None => storage.read_optional(&place.path),
+    };
 
     // The file is written in place. Its writer holds the lock of the copy for that time, so a read
     // counts once no write is under way and a second one agrees.
-    let mut bytes = storage.read_optional(&place.path)?;
+    let mut bytes = read_once()?;
     loop {
         if let Ok(file) = File::open(&copy) {
-            let waited = storage.lock_file(&file, &copy.display());
-            waited.map_err(|source| pravo_store::Error::Io {
-                what: format!("read {place}"),
-                source,
-            })?;
+            let waited = storage.wait_for_lock(|| file.try_lock_shared(), &copy.display());
+            waited.map_err(unreadable)?;
         }
 
-        let again = storage.read_optional(&place.path)?;
+        let again = read_once()?;
         if again == bytes && !is_being_written(&copy) {
             break;
         }
@@ -140,7 +186,19 @@ pub(crate) fn read(
 }
 
 fn is_being_written(copy: &Path) -> bool {
-    File::open(copy).is_ok_and(|it| matches!(it.try_lock(), Err(fs::TryLockError::WouldBlock)))
+    let locked = File::open(copy).map(|it| it.try_lock_shared());
+    matches!(locked, Ok(Err(fs::TryLockError::WouldBlock)))
+}
+
+/// Reads a whole file without moving its offset, which other threads share.
+fn read_all(file: &File) -> io::Result<Vec<u8>> {
+    let (mut bytes, mut chunk) = (Vec::new(), vec![0; 1 << 16]);
+    loop {
+        match file.read_at(&mut chunk, bytes.len() as u64)? {
+            0 => return Ok(bytes),
+            length => bytes.extend_from_slice(&chunk[..length]),
+        }
+    }
 }
 
 /// Copies the file to where Terraform keeps its own backup, unless it is absent or empty.
@@ -196,13 +254,11 @@ fn failure(deed: &str, error: &io::Error) -> Error {
 }
 
 fn replace_at(path: &Path, old: &[u8], new: &[u8]) -> io::Result<bool> {
-    let mut file = open(path)?;
+    let file = locked_descriptor(path).map_or_else(|| open(path).map(Arc::new), Ok)?;
     let copy_path = copy_of(path);
     let copy = lock_copy(&copy_path)?;
 
-    let mut present = Vec::new();
-    file.read_to_end(&mut present)?;
-    if present != old {
+    if read_all(&file)? != old {
         // A copy with bytes is that of a killed write, and may be needed to repair the file.
         if copy.metadata()?.len() == 0 {
             fs::remove_file(copy_path)?;

@@ -3,6 +3,7 @@
 //!
 //! `kind/folder/link.rs` takes a share, keeps it and ends it.
 
+use super::local_file;
 use super::lock::BackendLock;
 use crate::cancel::CancelToken;
 use crate::error::Error;
@@ -27,6 +28,8 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub(crate) struct TfstateLockShare {
     place: Tfstate,
     locks: Vec<BackendLock>,
+    /// True if jobs can't share the lock, or could not write the file while they do.
+    takes_turns: bool,
     /// True if the last renewal found another holder.
     is_lost: bool,
     locker: Locker,
@@ -55,12 +58,16 @@ impl TfstateLockShare {
         state: State,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
+        let takes_turns = takes_turns(place)
+            || place.is_local() && local_file::has_mandatory_locks(storage, place);
+
         // A job that runs keeps the records ahead of the file.
         let sync = state.meta().and_then(|it| it.terraform.as_ref());
-        let expects_no_list = !takes_turns(place) && sync.is_some_and(|it| !it.is_ahead());
+        let expects_no_list = !takes_turns && sync.is_some_and(|it| !it.is_ahead());
 
         let mut share = Self {
             place: place.clone(),
+            takes_turns,
             is_lost: false,
             locks: BackendLock::all_of(place),
             locker: storage.writer(state)?,
@@ -88,7 +95,7 @@ impl TfstateLockShare {
     /// Makes sure that the job has the lock. Others may have assumed that a slow job had stopped.
     pub(crate) fn renew(&mut self, storage: &Storage) -> Result<(), Error> {
         // Shared locks are usually as they were, which a read beside that of the list shows.
-        let may_have_locks = !self.own.id.is_empty() && !takes_turns(&self.place);
+        let may_have_locks = !self.own.id.is_empty() && !self.takes_turns;
         let (locks, own) = (std::mem::take(&mut self.locks), self.own.clone());
         let are_held = || may_have_locks && locks.iter().all(|it| it.is_held_by(storage, &own));
         let (are_held, admission) = parallel::join(are_held, || self.enter(storage));
@@ -121,7 +128,7 @@ impl TfstateLockShare {
         let mut has_reported = false;
         loop {
             let other =
-                match storage.wait(self.locker.enter_list(&mut self.entry, takes_turns(place)))? {
+                match storage.wait(self.locker.enter_list(&mut self.entry, self.takes_turns))? {
                     JoinOutcome::Admitted(admission) => return Ok(admission),
                     JoinOutcome::Closed => None,
                     JoinOutcome::Occupied(other) => Some(one_line(&other)),

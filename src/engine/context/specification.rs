@@ -7,6 +7,7 @@ use super::Context;
 use crate::error::Error;
 use crate::platform;
 use pravo_model::Diagnostic;
+use pravo_model::text::one_line;
 use pravo_plan::saved::PlanInputs;
 use pravo_spec::modules::Loader;
 use pravo_spec::settings::LoadScope;
@@ -101,6 +102,7 @@ impl Context {
         if root_package(self.files(), &self.root).is_none() {
             return Err(broken);
         }
+        self.refuse_unknown_tags()?;
 
         Specification::load_part(&self.load_options(), part).map_err(|mut errors| {
             let needed = match part {
@@ -114,6 +116,31 @@ impl Context {
             errors.0.insert(0, Diagnostic::error(needed));
             errors.into()
         })
+    }
+
+    /// Fails if a tag is given that no file declares. A part would load without it, and so would
+    /// be that of the default environment.
+    fn refuse_unknown_tags(&self) -> Result<(), Error> {
+        if self.tags.is_empty() {
+            return Ok(());
+        }
+        let declared = self.kind.sketch(self)?.tags;
+        let Some(unknown) = self.tags.iter().find(|it| !declared.contains(it)) else {
+            return Ok(());
+        };
+
+        // A value may be a secret.
+        let name = unknown.split_inclusive('=').next().unwrap_or_default();
+        let error = Diagnostic::error(format!(
+            "the specification has no tag for -t {}",
+            one_line(&name.replace('=', "=VALUE"))
+        ));
+        let help = if declared.is_empty() {
+            "it takes no tags; leave out -t".to_owned()
+        } else {
+            format!("it takes {}", declared.flags().join(", "))
+        };
+        Err(Error::Specification(vec![error.with_help(help)]))
     }
 
     /// Returns the loader of the Terraform modules that a root in CUE calls.
@@ -131,6 +158,7 @@ impl Context {
             root: self.locate(self.root.clone()),
             files: self.files().clone(),
             tags: self.tags.clone(),
+            optional_tags: Vec::new(),
             variables: self.system.clone(),
             modules: self.platform.module_cache_dir(),
             environment: Environment::new(Arc::new(self.clone())),

@@ -4,7 +4,7 @@ use super::Invocation;
 use crate::error::Error;
 use pravo_model::{Event, InputFiles, NewFile, Syntax};
 use std::fmt::Display;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -91,11 +91,15 @@ impl Invocation {
 
     /// Locks one of pravo's own files against its other commands, which hold that lock only for a
     /// moment. A longer wait is shown, and then given up.
-    pub(crate) fn lock_file(&self, file: &File, name: &dyn Display) -> io::Result<()> {
+    pub(crate) fn wait_for_lock(
+        &self,
+        try_lock: impl Fn() -> Result<(), TryLockError>,
+        name: &dyn Display,
+    ) -> io::Result<()> {
         let started = Instant::now();
         let mut is_shown = false;
         loop {
-            match file.try_lock() {
+            match try_lock() {
                 Err(TryLockError::WouldBlock) if started.elapsed() < LOCK_TIMEOUT => {}
                 Err(TryLockError::WouldBlock) => {
                     return Err(io::Error::other(format!(

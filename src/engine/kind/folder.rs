@@ -17,6 +17,7 @@ pub(crate) mod recorded;
 pub(crate) mod remote_state;
 mod survey;
 mod switch;
+mod terragrunt;
 pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
@@ -33,7 +34,7 @@ use installation::FolderInstallation;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_model::terraform::InstanceName;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
-use pravo_plan::saved::TerraformInputs;
+use pravo_plan::saved::{PlannedBackend, TerraformInputs};
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
 use pravo_spec::terraform::{Options, Tfstate};
@@ -147,6 +148,11 @@ impl RootKind for TerraformFolder {
         context: &Context,
         root: &mut CachedConfig,
     ) -> Result<Option<TerraformInputs>, Error> {
+        let backend = root.settings().backend.as_ref().map(|it| PlannedBackend {
+            name: it.place.to_string(),
+            digest: it.place.digest(),
+        });
+
         // A destroy may have loaded only the providers, from CUE.
         let Some(loaded) = root.folder() else {
             return super::cue::Cue.saved_inputs(context, root);
@@ -158,7 +164,10 @@ impl RootKind for TerraformFolder {
             .configuration()
             .given_values()
             .map_err(Error::Specification)?;
-        Ok(Some(super::to_save(inputs, variables)))
+        Ok(Some(TerraformInputs {
+            backend,
+            ..super::to_save(inputs, variables)
+        }))
     }
 
     fn installation(&self, context: &Context) -> Arc<dyn Installation> {

@@ -136,7 +136,9 @@ impl Context {
 
         let moved_to = state.meta().and_then(|it| it.moved_to.as_deref());
         let status = match (moved_to, self.folder().zip(backend)) {
-            (Some(target), _) => StateStatus::Conflict(vec![has_moved(self, settings, target)]),
+            (Some(target), _) => {
+                StateStatus::Conflict(vec![has_moved(self, settings, &state, target)?])
+            }
             (None, Some((folder, backend))) => {
                 let status = folder.status_of(backend, settings, &state, access, is_only_state);
 
@@ -231,29 +233,46 @@ impl Context {
     }
 }
 
-/// Returns the error for a state that its root has left.
-fn has_moved(context: &Context, settings: &Settings, target: &str) -> Diagnostic {
-    let error = Diagnostic::error(format!(
-        "{} has moved to {}",
-        settings.state,
-        one_line(target)
-    ));
-    let way_back = if context.is_folder() {
-        format!(
-            "bring it back from there with {}, or go on from the old records with {}",
-            context.command("init -migrate-state"),
-            context.command("state import-tfstate -prefer=pravo")
-        )
-    } else {
-        format!(
-            "bring it back with {} there and {} here",
-            context.command("state pull DIR"),
-            context.command("state push DIR")
-        )
+/// Returns the error for a state that its root has left. Its objects are managed at the new place,
+/// so no advice may bring the old records back into use.
+fn has_moved(
+    context: &Context,
+    settings: &Settings,
+    state: &State,
+    target: &str,
+) -> Result<Diagnostic, Error> {
+    let location = &settings.state;
+    let (way_back, new_start) = match context.folder().zip(settings.backend.as_ref()) {
+        Some((folder, backend)) => (
+            format!(
+                "run {} for the new place, and then {} for this one",
+                context.command("init -reconfigure"),
+                context.command("init -migrate-state")
+            ),
+            if folder.has_only_left_over_file(backend, state)? {
+                let command = context.command("state import-tfstate -prefer=tfstate");
+                format!("run {command}")
+            } else {
+                format!("delete {location} and {}", backend.place)
+            },
+        ),
+        None => (
+            format!(
+                "run {} there and {} here",
+                context.command("state pull DIR"),
+                context.command("state push DIR")
+            ),
+            format!("delete {location}"),
+        ),
     };
-    error.with_help(format!(
-        "use a commit that names the new place, or {way_back}"
-    ))
+
+    let error = Diagnostic::error(format!("{location} has moved to {}", one_line(target)));
+    Ok(error
+        .with_help("use a commit that names the new place")
+        .with_help(format!("to bring the state back, {way_back}"))
+        .with_help(format!(
+            "to start another environment here, without records, {new_start}"
+        )))
 }
 
 /// A check of a misspelt workspace or tag would otherwise pass every night.

@@ -181,7 +181,7 @@ impl HandoverObjects {
             .find(|it| {
                 it.origin.type_name == record.origin.type_name
                     && same::has_same_provider_name(record, it)
-                    && same::is_held_twice(&destroyed.schema, record, it)
+                    && same::may_be_held_elsewhere(&destroyed.schema, record, it)
             })?;
         Some(
             self.syntax

@@ -72,7 +72,7 @@ impl FoundRoots {
         };
 
         for tag in &options.tags {
-            if !self.roots.iter().any(|it| it.sketch.takes_tag(tag)) {
+            if !self.roots.iter().any(|it| it.sketch.tags.contains(tag)) {
                 return unused("-t", tag);
             }
         }

@@ -96,7 +96,7 @@ fn with_declared_inputs(of_commit: &Context) -> Context {
             .storage
             .invocation
             .tags
-            .retain(|tag| sketch.takes_tag(tag));
+            .retain(|tag| sketch.tags.contains(tag));
         Arc::make_mut(&mut context.storage.invocation.options)
             .variables
             .retain(|given| match given {

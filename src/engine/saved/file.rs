@@ -32,7 +32,9 @@ pub(super) fn read(
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
     }
-    workspace::refuse_other_selection(&context.as_planned(&saved))?;
+    let as_planned = context.as_planned(&saved);
+    workspace::refuse_other_selection(&as_planned)?;
+    take_over::refuse_other_backend(&as_planned, &saved)?;
 
     retry::within(
         options.lock_timeout,

@@ -12,12 +12,49 @@ use crate::kind::folder::link::take_over::sync_of;
 use crate::run;
 use pravo_actors::RunError;
 use pravo_model::meta::TfstateSync;
-use pravo_model::{Address, Record, Revision};
+use pravo_model::text::one_line;
+use pravo_model::{Address, Diagnostic, Record, Revision};
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{PendingTakeOver, Plan};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// Fails if the folder is initialised for another environment than the plan was made for. Such a
+/// plan is not stale: the same plan command would now run against the wrong state.
+pub(super) fn refuse_other_backend(context: &Context, saved: &SavedPlanData) -> Result<(), Error> {
+    let inputs = saved.inputs.terraform.as_ref();
+    let Some(planned) = inputs.and_then(|it| it.backend.as_ref()) else {
+        return Ok(());
+    };
+
+    // The apply reports a folder whose settings are wrong.
+    let Ok(settings) = context.kind.early_settings(context) else {
+        return Ok(());
+    };
+    let now = settings.backend.as_ref().map(|it| &it.place);
+    let Some(now) = now.filter(|it| it.digest() != planned.digest) else {
+        return Ok(());
+    };
+
+    // The state may have moved, or another job may reach it by other settings.
+    let state = context.storage.peek(&settings.state)?;
+    if state.is_some_and(|it| it.lineage() == Some(&saved.plan.header.lineage)) {
+        return Ok(());
+    }
+
+    let name = one_line(&planned.name);
+    let error = Diagnostic::error(if name == now.to_string() {
+        format!("the plan was made for {name} with other settings of the backend")
+    } else {
+        format!("the plan was made for {name}, and the folder is initialised for {now}")
+    });
+    let help = format!(
+        "to apply it, first run {} with the backend and the -backend-config of the plan",
+        context.command("init -reconfigure")
+    );
+    Err(Error::Failed(vec![error.with_help(help)]))
+}
 
 /// Makes the take-over that a plan has left to its apply, if there is one.
 ///

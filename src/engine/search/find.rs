@@ -200,7 +200,7 @@ impl Candidate {
     /// Returns its project with only the inputs that it declares.
     pub(crate) fn with_own_inputs(&self) -> Project {
         self.project.with_options(|options| {
-            options.tags.retain(|tag| self.sketch.takes_tag(tag));
+            options.tags.retain(|tag| self.sketch.tags.contains(tag));
             options.variables.retain(|given| self.takes(given));
             options.workspace.take_if(|_| !self.project.is_terraform());
         })

@@ -2,12 +2,14 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::PathSet;
 use pravo_model::policy::{Approval, Role};
+use pravo_plan::Plan;
 use pravo_plan::saved::SavedPlanData;
 use pravo_seal::Sealed;
 use pravo_store::plans::{PlanProgress, Summary};
 use pravo_store::{Locker, State};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The fewest digits that name a plan.
@@ -125,6 +127,38 @@ impl PlanStore {
     pub(crate) fn unknown_author<'a>(&self, summary: &'a Summary) -> Option<&'a String> {
         let seal = self.seal.as_ref()?;
         summary.unknown_author(|name| seal.has_member_named(name))
+    }
+
+    /// Marks in a plan what has become sensitive in the state since it was stored. Only its author
+    /// could drop it, so it would otherwise go on showing that secret.
+    pub(super) fn hide_new_secrets(&self, context: &Context, plan: &mut Plan) -> Result<(), Error> {
+        let all = plan.changes.iter().chain(&plan.drift);
+        let addresses = BTreeSet::from_iter(all.map(|it| it.address.clone()));
+        let records = context.wait(self.state().some_records(&Vec::from_iter(addresses)))?;
+
+        for change in plan.changes.iter_mut().chain(&mut plan.drift) {
+            let Some(record) = records.get(&change.address) else {
+                continue;
+            };
+
+            // The plan itself may be about to take a mark off.
+            let extras = &change.extras;
+            let known = extras.sensitive.iter().chain(&extras.sensitive_before);
+            let known = PathSet::from_iter(known.cloned());
+            let marked = pravo_actors::recorded_paths(record);
+            for path in marked.into_iter().filter(|it| !known.covers(it)) {
+                change.extras.sensitive.push(path.clone());
+                change.extras.sensitive_before.push(path);
+            }
+        }
+
+        if !plan.outputs.changed.is_empty() {
+            let outputs = context.wait(self.state().outputs())?.unwrap_or_default();
+            for (name, change) in &mut plan.outputs.changed {
+                change.sensitive |= outputs.0.get(name).is_some_and(|it| it.sensitive);
+            }
+        }
+        Ok(())
     }
 
     /// Reads a plan and marks in it what is applied.

@@ -103,6 +103,9 @@ struct PublishedVersions {
     is_outdated: bool,
     /// The digest of that version, and those of the later ones, each noted before its write.
     digests: Vec<String>,
+    /// The beginnings of the digests of the last versions before those, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    replaced: Vec<String>,
     /// True if the imported version is known to be overwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_replaced_import: bool,
@@ -191,6 +194,13 @@ impl TfstateSync {
     pub fn has_published(&self, digest: &str) -> bool {
         let mut digests = self.published.iter().flat_map(|it| &it.digests);
         digests.any(|it| it == digest)
+    }
+
+    /// Returns true if the file with this digest is known to be one that pravo has overwritten. It
+    /// then has nothing that the records have not seen.
+    pub fn has_replaced(&self, digest: &str) -> bool {
+        let mut replaced = self.published.iter().flat_map(|it| &it.replaced);
+        self.imported_digest() == digest || replaced.any(|it| digest.starts_with(it))
     }
 
     /// Returns true if pravo has begun to write a version since the import.

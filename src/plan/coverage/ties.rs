@@ -125,7 +125,7 @@ impl<'a> PlannedChange<'a> {
 
     /// Returns true if it may send a write-only value anew. A provider can't compare those, so an
     /// update goes by an argument beside them, such as `password_wo_version` or `data_wo_revision`.
-    fn may_send_secret(&self) -> bool {
+    pub fn may_send_secret(&self) -> bool {
         let is_signal = |name: &String| {
             let mut secrets = self.write_only_set.iter();
             ["_wo", "version", "revision"]

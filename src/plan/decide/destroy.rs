@@ -65,6 +65,13 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
         return Refuse(DestroyRefusal::Protected);
     }
 
+    // A destroy that names the record is the way to say that the two are different objects.
+    if let Some(other) = request.maybe_held_by
+        && request.cause != DestroyCause::Destroy
+    {
+        return Refuse(DestroyRefusal::MaybeHeld(other.clone()));
+    }
+
     // A resource claims this record by a move that did not happen, for example because it has a
     // record already. Its author meant to keep the object.
     if let Some(other) = request.named_by
@@ -90,7 +97,7 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
 }
 
 /// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
-/// Applying a replacement counts as confirmation, and so does importing a state file.
+/// The command `import` counts as confirmation, and so does applying a replacement.
 fn is_unconfirmed_import(request: &DestroyRequest<'_>) -> bool {
     let record = request.record;
     if record.is_taken_over() {
@@ -98,8 +105,14 @@ fn is_unconfirmed_import(request: &DestroyRequest<'_>) -> bool {
     }
 
     match request.cause {
+        // A root in CUE may declare only a part of the state file that it has imported.
         DestroyCause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
-        DestroyCause::Destroy | DestroyCause::Removed => record.extras.imported.is_some(),
+        DestroyCause::Destroy | DestroyCause::Removed => {
+            let is_by_command = record.extras.is_imported
+                && !record.extras.is_planned_import
+                && !record.is_from_tfstate();
+            record.extras.imported.is_some() && !is_by_command
+        }
         DestroyCause::Replaced | DestroyCause::Deposed => false,
     }
 }
@@ -133,6 +146,8 @@ pub struct DestroyRequest<'a> {
     pub unread_protection: Option<&'a str>,
     /// Another record that holds the same object, and stays.
     pub also_held_by: Option<&'a Address>,
+    /// Another record that stays, and of which it is not known if it holds the same object.
+    pub maybe_held_by: Option<&'a Address>,
     /// A record that has come to depend on it since the plan was made.
     pub new_dependent: Option<&'a Address>,
     /// True if it is a real object that a test has imported.
@@ -163,6 +178,8 @@ pub enum DestroyRefusal {
     ImportedByTest,
     /// The record at this address holds it too.
     AlsoHeld(Address),
+    /// The record at this address may hold it too.
+    MaybeHeld(Address),
     /// The resource at this address names its record.
     Named(Address),
     /// The source at this position may protect it.
@@ -191,6 +208,10 @@ impl DestroyRefusal {
             Self::UnconfirmedImport => "no apply has confirmed its import".to_owned(),
             Self::ImportedByTest => "the test has only imported it".to_owned(),
             Self::AlsoHeld(other) => format!("{} is the same object", spelling.of(other)),
+            Self::MaybeHeld(other) => {
+                let other = spelling.of(other);
+                format!("{other} has the same ID, and may be the same object")
+            }
             Self::Named(other) => format!("{} names its record", spelling.of(other)),
             Self::UnreadProtection(position) => {
                 format!("the $lifecycle at {position} may protect it")

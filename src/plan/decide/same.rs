@@ -2,6 +2,9 @@
 //!
 //! An `id` alone is not enough: that of a file may be the hash of its content, and that of a
 //! password is the word `none`.
+//!
+//! [`compare`] is the only judge of two records. Where it can't tell, it says so, because a wrong
+//! "same" leaves an object running that nobody manages, and a wrong "different" destroys one.
 
 use super::differing;
 use pravo_model::{Attributes, Block, Data, Record, json};
@@ -13,8 +16,10 @@ const PLACES: [&str; 2] = ["arn", "region"];
 /// Returns a key that is equal for two records of one type if they hold the same object.
 pub fn key(record: &Record) -> String {
     let id = record.attributes.id().filter(|id| is_distinctive(id));
-    let identity = record.extras.identity.as_ref();
-    id.unwrap_or_else(|| identity.unwrap_or(&record.attributes).value().to_string())
+    id.unwrap_or_else(|| match identity(record) {
+        Some(identity) => identity.to_string(),
+        None => record.attributes.value().to_string(),
+    })
 }
 
 /// Returns true if the providers of two records have the same name, in any namespace.
@@ -26,26 +31,151 @@ fn is_distinctive(id: &str) -> bool {
     !matches!(id, "" | "-" | "none")
 }
 
-/// Returns true if one of two records with the same [`key`] was imported or moved, and both hold
-/// the same object. Two objects that pravo created are never taken for one.
-pub fn is_held_twice(block: &Block, one: &Record, other: &Record) -> bool {
-    if is_copy(one, other) {
-        return true;
+/// Says if two records hold one object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sameness {
+    /// They do, so removing one record must leave the object.
+    Same,
+    /// They hold two objects.
+    Different,
+    /// Only a person can tell.
+    Unknown,
+}
+
+/// A record whose object may be destroyed.
+#[derive(Clone, Copy, Debug)]
+pub struct Candidate<'a> {
+    /// The record.
+    pub record: &'a Record,
+    /// The schema of its type, if its provider still has that.
+    pub block: Option<&'a Block>,
+    /// True if the specification still declares it.
+    pub is_declared: bool,
+}
+
+/// Compares a record with another one of its state that has the same [`key`].
+pub fn compare(candidate: Candidate<'_>, other: &Record) -> Sameness {
+    let record = candidate.record;
+    let is_same_type = record.origin.type_name == other.origin.type_name;
+    if !has_same_provider_name(record, other) {
+        return Sameness::Different;
     }
+    if is_copy(record, other) {
+        return Sameness::Same;
+    }
+    if record.gone || other.gone {
+        return Sameness::Different;
+    }
+
+    // Many types use the name of a bucket as their `id`, so another type is suspect only while it
+    // is being imported.
+    if !is_same_type {
+        return if is_new_import(other) {
+            by_global_names(record, other).unwrap_or(Sameness::Unknown)
+        } else {
+            Sameness::Different
+        };
+    }
+
+    if !candidate.is_declared && is_duplicate(record, other) {
+        return Sameness::Same;
+    }
+    let Some(block) = candidate.block.filter(|_| may_share_object(record, other)) else {
+        return Sameness::Different;
+    };
+    if let Some(sameness) = by_global_names(record, other) {
+        return sameness;
+    }
+
+    let place = compare_places(record, other);
+    if !have_same_values(block, record, other, place == Sameness::Same) {
+        return Sameness::Different;
+    }
+
+    // Whoever renames an object by an import may give it to a provider that differs only in a tag.
+    match place {
+        Sameness::Different if is_new_import(record) || is_new_import(other) => Sameness::Unknown,
+        place => place,
+    }
+}
+
+/// Returns true if a record of another state, with the same type and [`key`], may hold the object
+/// of a record. The providers of two roots differ in many ways, also if they use one account.
+pub fn may_be_held_elsewhere(block: &Block, record: &Record, other: &Record) -> bool {
+    if record.gone || other.gone || !may_share_object(record, other) {
+        return false;
+    }
+    let is_same_place = record.extras.provider_config.digest == other.extras.provider_config.digest;
+    match by_global_names(record, other) {
+        Some(sameness) => sameness == Sameness::Same,
+        None => have_same_values(block, record, other, is_same_place),
+    }
+}
+
+/// Returns true if an import may have given an object a second record. Two objects that pravo has
+/// created are never taken for one, and neither are two of one state file.
+fn may_share_object(one: &Record, other: &Record) -> bool {
     let are_from_one_file = one.is_from_tfstate() && other.is_from_tfstate();
-    if one.gone || other.gone || are_from_one_file || !(is_imported(one) || is_imported(other)) {
-        return false;
+    !are_from_one_file && (is_imported(one) || is_imported(other))
+}
+
+/// Compares what names one object in the whole world, if both records have such a name.
+fn by_global_names(one: &Record, other: &Record) -> Option<Sameness> {
+    // An identity may be used again in another account or cluster, so it comes second.
+    let are_equal = have_same_global_id(&one.attributes.value(), &other.attributes.value())
+        .or_else(|| have_same_identity(&identity(one)?, &identity(other)?))?;
+    Some(if are_equal {
+        Sameness::Same
+    } else {
+        Sameness::Different
+    })
+}
+
+fn have_same_global_id(one: &Value, other: &Value) -> Option<bool> {
+    ["/arn", "/metadata/0/uid"].iter().find_map(|path| {
+        let [one, other] = [one, other].map(|it| it.pointer(path)?.as_str());
+        let (one, other) = one.zip(other)?;
+        (!one.is_empty() && !other.is_empty()).then(|| one == other)
+    })
+}
+
+/// The identities of two types can be compared only if they have the same attributes.
+fn have_same_identity(one: &Value, other: &Value) -> Option<bool> {
+    let (one, other) = one.as_object().zip(other.as_object())?;
+    let have_same_form = one.len() == other.len() && one.keys().all(|it| other.contains_key(it));
+    have_same_form.then(|| one == other)
+}
+
+/// Returns the identity of a record. One whose attributes are all null names nothing.
+fn identity(record: &Record) -> Option<Value> {
+    let identity = record.extras.identity.as_ref()?.value();
+    let has_value = identity.as_object()?.values().any(|it| !it.is_null());
+    has_value.then_some(identity)
+}
+
+/// Says if the providers of two records point to one account or server.
+fn compare_places(one: &Record, other: &Record) -> Sameness {
+    if one.origin.provider_key == other.origin.provider_key {
+        return Sameness::Same;
     }
 
-    // An id, and even an identity, may be used again in another account, region or cluster.
-    if has_other_global_id(&one.attributes.value(), &other.attributes.value()) {
-        return false;
-    }
-    if let (Some(one), Some(other)) = (&one.extras.identity, &other.extras.identity) {
-        return one == other;
+    let (one, other) = (&one.extras.provider_config, &other.extras.provider_config);
+    if one.digest != other.digest || one.has_other_origins(other) {
+        return Sameness::Different;
     }
 
-    let is_same_place = one.extras.provider_config.digest == other.extras.provider_config.digest;
+    // A secret that is written in place leaves no trace in a record, and may select the account.
+    let mut secrets = one.secrets.iter().chain(&other.secrets);
+    if secrets.any(|it| it.is_computed) {
+        Sameness::Unknown
+    } else {
+        Sameness::Same
+    }
+}
+
+/// Returns true if no attribute tells two objects apart. In one place only the required ones can,
+/// since one record may be older than the other.
+fn have_same_values(block: &Block, one: &Record, other: &Record, is_same_place: bool) -> bool {
     let (one, other) = (one.attributes.value(), other.attributes.value());
     let agree = |name: &str| one[name] == other[name] || is_unset(&one[name], &other[name]);
     let mut telling = block.attributes.iter();
@@ -54,25 +184,15 @@ pub fn is_held_twice(block: &Block, one: &Record, other: &Record) -> bool {
 
 /// Returns true if nothing tells two records with the same [`key`] apart but their addresses. A
 /// backup that is copied over a state leaves such a pair, if a resource has been renamed since.
-pub fn is_duplicate(one: &Record, other: &Record) -> bool {
+fn is_duplicate(one: &Record, other: &Record) -> bool {
     // Two results of these providers can be equal by chance.
     let name = one.origin.provider.rsplit('/').next();
     let has_real_id = !matches!(name, Some("random" | "time"))
         && one.attributes.id().is_some_and(|id| is_distinctive(&id));
 
     has_real_id
-        && !(one.gone || other.gone)
         && one.origin.provider_key == other.origin.provider_key
         && one.attributes == other.attributes
-}
-
-/// Returns true if two objects differ in a value that names one object in the whole world.
-fn has_other_global_id(one: &Value, other: &Value) -> bool {
-    ["/arn", "/metadata/0/uid"].iter().any(|path| {
-        let [one, other] = [one, other].map(|it| it.pointer(path).and_then(Value::as_str));
-        one.zip(other)
-            .is_some_and(|(one, other)| one != other && !one.is_empty() && !other.is_empty())
-    })
 }
 
 fn is_unset(one: &Value, other: &Value) -> bool {
@@ -82,6 +202,11 @@ fn is_unset(one: &Value, other: &Value) -> bool {
 /// Returns true if pravo did not create the object of a record.
 pub fn is_imported(record: &Record) -> bool {
     record.extras.is_imported || record.extras.imported.is_some()
+}
+
+/// Returns true if its object was imported by itself, and no apply has written the record since.
+pub fn is_new_import(record: &Record) -> bool {
+    record.extras.imported.is_some() && !record.is_from_tfstate()
 }
 
 /// Returns true if two records are the halves of a move that is running, or that was killed.
@@ -108,10 +233,21 @@ pub struct DeposedPair<'a> {
 }
 
 impl DeposedPair<'_> {
+    /// Says if the old object is the new one.
+    pub fn compare(&self, block: &Block) -> Sameness {
+        if self.is_one_object(block) {
+            Sameness::Same
+        } else if self.may_be_one_object() {
+            Sameness::Unknown
+        } else {
+            Sameness::Different
+        }
+    }
+
     /// Returns true if the read of the old object found the new one. A read need not report every
     /// attribute, so only those that the type requires can tell two objects with one `id` apart,
     /// and those that say where an object is.
-    pub fn is_one_object(&self, block: &Block) -> bool {
+    fn is_one_object(&self, block: &Block) -> bool {
         if let Some((found, new)) = self.identities
             && self.is_same_instance
         {
@@ -132,7 +268,7 @@ impl DeposedPair<'_> {
     }
 
     /// Returns true if nothing shows for certain that they are two objects.
-    pub fn may_be_one_object(&self) -> bool {
+    fn may_be_one_object(&self) -> bool {
         id(self.found) == id(self.new)
     }
 }
@@ -209,42 +345,4 @@ fn has_part_of(value: &Data, id: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::{DeposedPair, has_other_global_id};
-    use pravo_model::Block;
-    use pravo_model::json::from_plain;
-    use serde_json::json;
-
-    #[test]
-    fn an_old_object_that_is_found_in_its_own_region_is_not_the_new_one() {
-        let in_region = |it| from_plain(&json!({"id": "deploy", "region": it})).unwrap();
-        let (old, new) = (in_region("us"), in_region("eu"));
-        let is_one_if_found = |found| {
-            let pair = DeposedPair {
-                old: &old,
-                found,
-                new: &new,
-                identities: None,
-                is_same_instance: true,
-            };
-            pair.is_one_object(&Block::default())
-        };
-
-        assert!(!is_one_if_found(&old));
-        assert!(is_one_if_found(&new));
-    }
-
-    #[test]
-    fn only_two_different_global_ids_tell_objects_apart() {
-        let uid = |it| json!({"metadata": [{"name": "app", "uid": it}]});
-        assert!(has_other_global_id(&uid("1"), &uid("2")));
-        assert!(has_other_global_id(
-            &json!({"arn": "a"}),
-            &json!({"arn": "b"})
-        ));
-
-        for other in [uid("1"), uid(""), json!({"arn": "a"})] {
-            assert!(!has_other_global_id(&uid("1"), &other));
-        }
-    }
-}
+mod tests;

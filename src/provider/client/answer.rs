@@ -137,20 +137,18 @@ impl Client {
             return Err(self.breach(format!("gave an identity for {type_name}, which has none")));
         };
         let data = self.read_value("an identity", Some(&data), of)?;
-        Ok((!data.is_null()).then_some(Identity {
-            version: *version,
-            data,
-        }))
+        let version = *version;
+        Ok(Some(Identity { version, data }).filter(|it| !it.is_empty()))
     }
 
     /// Encodes an identity for the wire, upgraded to the plugin's current schema. It is left out if
-    /// the type no longer has identities.
+    /// it is empty, or if the type no longer has identities.
     pub(super) async fn identity_to_wire(
         &self,
         type_name: &str,
         identity: Option<&Identity>,
     ) -> Result<Option<wire::ResourceIdentityData>, CallError> {
-        let Some(identity) = identity else {
+        let Some(identity) = identity.filter(|it| !it.is_empty()) else {
             return Ok(None);
         };
         let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(type_name)

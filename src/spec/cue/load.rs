@@ -173,6 +173,7 @@ fn package_with(
     let request = Request {
         dir: options.root.clone(),
         tags: options.tags.clone(),
+        optional_tags: options.optional_tags.clone(),
         variables: options.variables.clone(),
         modules: options.modules.clone(),
         strict: true,

@@ -140,6 +140,8 @@ pub struct LoadOptions {
     pub files: pravo_model::InputFiles,
     /// Values of `@tag` fields, each `NAME=VALUE` or the short form, as given with `-t`.
     pub tags: Vec<String>,
+    /// Those of the tags that no file has to use, because only a part of the root is loaded.
+    pub optional_tags: Vec<String>,
     /// The system variables that `-T` injects, by name (`os`, `arch`, …); `None` without `-T`.
     pub variables: Option<Vec<(String, String)>>,
     /// True if resources may lack required fields, because their configuration is about to be

@@ -37,6 +37,7 @@ impl Cache {
             files: _,
             root,
             tags,
+            optional_tags: _,
             variables,
             modules,
             environment: _,

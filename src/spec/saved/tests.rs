@@ -47,6 +47,7 @@ impl Root {
             variables: None,
             modules: Some(self.at("modules")),
             environment: Environment::default(),
+            optional_tags: Vec::new(),
             unfinished: false,
         }
     }

@@ -5,7 +5,7 @@
 //! and then its errors count. Anything that is needed but unreadable is an error.
 
 use crate::cue::explain::load::LOADING;
-use crate::{LoadOptions, SpecErrors, Specification};
+use crate::{DeclaredTags, LoadOptions, SpecErrors, Specification};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, Parsed, parse_file};
 use pravo_cue::syntax::source::{Pos, Sources};
@@ -57,7 +57,7 @@ impl LoadScope {
         for directory in directories {
             given.insert(directory, BTreeMap::new());
         }
-        let mut kept = String::new();
+        let mut tags = DeclaredTags::default();
         for file in files {
             if file.pieces.iter().any(|p| p.kept) || file.package == package {
                 let text = file.reduced();
@@ -65,13 +65,16 @@ impl LoadScope {
                     let problem = format!("{} is not UTF-8", file.name);
                     return Err(SpecErrors::under(LOADING, problem));
                 }
-                kept.push_str(&text);
+                tags.add_file(&without_comments(&text));
                 let names = given.entry(file.directory).or_default();
                 names.insert(file.name, text.into_bytes());
             }
         }
+
+        // The other tags are still passed on, since a package that the part imports may use them.
         let mut options = options.clone();
-        options.tags.retain(|tag| takes(&kept, tag));
+        let others = options.tags.iter().filter(|tag| !tags.contains(tag));
+        options.optional_tags = others.cloned().collect();
         Ok((disk.with_files(given), options))
     }
 }
@@ -339,15 +342,6 @@ pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
 
 fn is_inside(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
-}
-
-/// Returns true if an attribute in the text may use this tag.
-fn takes(text: &str, tag: &str) -> bool {
-    let name = tag.split('=').next().unwrap_or(tag);
-    let attributes = text.split('@').skip(1);
-    attributes
-        .filter_map(|attribute| attribute.split(')').next())
-        .any(|attribute| words(attribute).any(|word| word == name))
 }
 
 #[cfg(test)]

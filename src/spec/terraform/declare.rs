@@ -41,6 +41,7 @@ impl Folder {
             address: output_address(&it.name),
             sensitive: it.is_sensitive,
             dependencies: found.addresses(&it.edges.nodes),
+            loops: it.blocks.clone(),
             position: Some(it.position.clone()),
         });
         let types = requirements.values().flat_map(|it| it.types.clone());

@@ -8,23 +8,30 @@ use std::collections::BTreeSet;
 
 /// The secrets in the last configuration of each node or provider that had any.
 #[derive(Default)]
-pub(crate) struct ConfigSecrets(FxHashMap<Address, Vec<(AttributePath, Data)>>);
+pub(crate) struct ConfigSecrets {
+    parts: FxHashMap<Address, Vec<(AttributePath, Data)>>,
+    newly_seen: Vec<String>,
+}
 
 impl ConfigSecrets {
     /// Notes the secrets of a configuration, and returns its data.
-    pub(crate) fn note(&mut self, address: &Address, config: evaluation::Config) -> Data {
+    pub(crate) fn note(&mut self, address: &Address, mut config: evaluation::Config) -> Data {
         let secrets = config.secrets();
         if secrets.is_empty() {
-            self.0.remove(address);
+            self.parts.remove(address);
         } else {
-            self.0.insert(address.clone(), secrets);
+            self.parts.insert(address.clone(), secrets);
         }
+        self.newly_seen.append(&mut config.newly_seen_secrets);
         config.data
     }
 
-    pub(crate) fn of(&self, address: &Address) -> SensitiveInputs {
-        let mut inputs = SensitiveInputs::default();
-        for (path, value) in self.0.get(address).into_iter().flatten() {
+    pub(crate) fn of(&mut self, address: &Address) -> SensitiveInputs {
+        let mut inputs = SensitiveInputs {
+            newly_seen: std::mem::take(&mut self.newly_seen),
+            ..SensitiveInputs::default()
+        };
+        for (path, value) in self.parts.get(address).into_iter().flatten() {
             inputs.paths.push(path.clone());
             add_scalars(value, path, &mut inputs.values);
         }

@@ -375,7 +375,14 @@ impl Root {
 /// Reads a file without asking for its size first: most objects are small, and a plan reads all.
 pub(super) fn read(file: &File) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(1000);
-    file.take(u64::MAX).read_to_end(&mut bytes)?;
+    let mut read_rest = || file.take(u64::MAX).read_to_end(&mut bytes);
+    match read_rest() {
+        // On an SMB share, a writer's lock denies reads until just after its rename or delete.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            file.lock_shared().and_then(|()| read_rest())?
+        }
+        other => other?,
+    };
     Ok(bytes)
 }
 

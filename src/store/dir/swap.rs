@@ -23,6 +23,7 @@ pub(super) struct SwapFile<'a> {
     target: PathBuf,
     path: PathBuf,
     file: File,
+    purpose: Purpose,
     /// True once the file has been renamed to its target.
     is_renamed: bool,
 }
@@ -58,6 +59,7 @@ pub(super) fn under<T>(
         target,
         file,
         path,
+        purpose,
         is_renamed: false,
     };
     let done = work(&mut swap);
@@ -76,6 +78,11 @@ impl SwapFile<'_> {
 
     /// Returns true if the object has that version.
     pub(super) fn finds(&self, version: &Version) -> io::Result<bool> {
+        // On an SMB share, the lock of a hard link denies a read through any other descriptor.
+        if self.purpose == Purpose::Delete && is_at(&self.file, &self.target) {
+            return Ok(version_of(&read(&self.file)?) == *version);
+        }
+
         match File::open(&self.target) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
             opened => Ok(version_of(&read(&opened?)?) == *version),
@@ -202,7 +209,7 @@ pub(super) fn make(path: &Path) -> io::Result<File> {
 /// Opens the target, and gives it a further name that must not exist. Where that fails it makes an
 /// empty file, as for a write.
 fn link(target: &Path, path: &Path) -> io::Result<File> {
-    let opened = OpenOptions::new().write(true).open(target);
+    let opened = OpenOptions::new().read(true).write(true).open(target);
     let linked = opened.and_then(|file| fs::hard_link(target, path).map(|()| file));
     linked.or_else(|_| make(path))
 }

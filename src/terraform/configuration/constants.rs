@@ -163,6 +163,20 @@ impl Scope for Constants<'_> {
         Ok((value.map_err(Error::fatal)?, taken))
     }
 
+    /// `init` sends a source to its server before anybody could have reviewed the module.
+    fn check_readable(&self, path: &str) -> Result<()> {
+        match &self.configuration.modules[self.module].package {
+            Some(package) if !super::package::contains(self.host(), package, path) => {
+                let error = Error::argument(
+                    0,
+                    "a downloaded module may read only the files of its own package before a plan",
+                );
+                Err(error.with_help("read the file in the root, and pass it in a variable"))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn call_provider(&self, _: &str, _: &str, _: &[Value]) -> Result<Value> {
         Err(too_early())
     }

@@ -53,7 +53,8 @@ impl Sketch {
         }
         let local_modules = root.calls.iter().filter_map(|call| {
             let not_local = &mut |_: &_| Err(String::new());
-            configuration.directory_of(ROOT, call, &[], not_local).ok()
+            let found = configuration.directory_of(ROOT, call, &[], not_local);
+            found.ok().map(|(directory, _)| directory)
         });
 
         let variables = root.variables.iter().map(|it| it.name.clone());

@@ -19,6 +19,8 @@ use std::borrow::Cow;
 pub struct Config {
     /// The object, with all attributes and blocks of the schema.
     pub data: Data,
+    /// The sensitive strings that the evaluation has first met since the last configuration.
+    pub newly_seen_secrets: Vec<String>,
     marked: Vec<(AttributePath, Value)>,
     /// The sets of blocks that have marked parts, each before the sets around it.
     marked_sets: Vec<AttributePath>,
@@ -35,6 +37,7 @@ impl Config {
     pub(super) fn unknown() -> Self {
         Self {
             data: Data::Unknown,
+            newly_seen_secrets: Vec::new(),
             marked: Vec::new(),
             marked_sets: Vec::new(),
         }
@@ -92,6 +95,7 @@ pub(super) fn decode<'a>(
     let data = decoder.object(evaluator, content, schema, &AttributePath::default())?;
     Ok(Config {
         data,
+        newly_seen_secrets: Vec::new(),
         marked: decoder.marked,
         marked_sets: decoder.marked_sets,
     })

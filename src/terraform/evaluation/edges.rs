@@ -17,6 +17,7 @@ use crate::error::{Result, catch};
 use crate::expression::Evaluator;
 use crate::module::condition::Condition;
 use crate::module::names::Item;
+use crate::module::resource::Category;
 use crate::program::graph::{Need, Reached};
 use members::{Members, Part};
 use pravo_model::Address;
@@ -147,6 +148,23 @@ impl Evaluation {
                 .map(|it| self.group_of(self.part(node.instance, it)))
                 .collect(),
         )
+    }
+
+    /// Returns the resources in those groups, or `None` if it is not known yet which there are.
+    pub(super) fn awaited_resources(&self, node: usize) -> Option<Vec<usize>> {
+        let node = &self.tree.nodes[node];
+        let block = self.symbol(node.instance, Item::Resource(node.resource));
+
+        let mut resources = Vec::new();
+        for reached in self.program.graph.awaited(block) {
+            let members = self.members(self.part(node.instance, reached));
+            if !members.undecided.is_empty() {
+                return None;
+            }
+            resources.extend(&members.nodes);
+        }
+        resources.retain(|it| self.resource_of(*it).category == Category::Managed);
+        Some(resources)
     }
 
     fn edges(&self, targets: &[Target], origins: &Origins, may_group: bool) -> Edges {

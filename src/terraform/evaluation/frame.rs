@@ -305,6 +305,14 @@ impl Scope for Frame<'_> {
         Ok(Some(result))
     }
 
+    fn note_secrets(&self, value: &Value) {
+        self.evaluation.seen_secrets.borrow_mut().note(value);
+    }
+
+    fn packs_otherwise(&self) -> bool {
+        self.evaluation.packs_otherwise
+    }
+
     fn has_key(&self) -> bool {
         self.owner.as_ref().is_some_and(|it| it.key.is_some())
     }

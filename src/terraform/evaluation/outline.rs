@@ -97,6 +97,8 @@ pub struct Output {
     pub position: Position,
     /// Its dependencies.
     pub edges: Edges,
+    /// The addresses of the resource blocks and the whole calls that it names, sorted.
+    pub blocks: Vec<String>,
 }
 
 impl Evaluation {
@@ -308,7 +310,22 @@ impl Evaluation {
                 is_sensitive: output.is_sensitive,
                 position: output.span.start(),
                 edges: self.edges_of(ROOT, Item::Output(index)),
+                blocks: self.blocks_named_by(Item::Output(index)),
             });
         outputs.collect()
+    }
+
+    fn blocks_named_by(&self, item: Item) -> Vec<String> {
+        let reach = self.program.graph.reach(self.symbol(ROOT, item)).iter();
+        let names = reach.filter_map(|reached| {
+            let module = &self.configuration().modules[reached.block.module];
+            let name = match reached.block.item {
+                Item::Resource(index) => module.text.resources[index].to_string(),
+                Item::Call(index) => format!("module.{}", module.text.calls[index].name),
+                _ => return None,
+            };
+            Some(module.prefix() + &name)
+        });
+        Vec::from_iter(std::collections::BTreeSet::from_iter(names))
     }
 }

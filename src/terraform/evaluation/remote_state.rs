@@ -2,6 +2,9 @@
 //!
 //! This data source has no record and no provider. Like a local, it is computed when something
 //! reads it, and its readers take over its edges.
+//!
+//! Like any data source, it is not read while a resource in its `depends_on` has a pending change.
+//! That is how a root waits for a run of another root.
 
 use super::Evaluation;
 use super::cells::Cell;
@@ -9,11 +12,64 @@ use super::frame::Frame;
 use crate::data::{from_data, mark_each, to_plain};
 use crate::error::{Error, Result};
 use crate::expression::Evaluator;
-use crate::host::RemoteState;
+use crate::host::{RemoteOutput, RemoteState};
 use crate::value::{Entries, Marks, Value};
-use pravo_model::{Data, Type};
+use pravo_model::{Address, Data, Type};
+use rustc_hash::FxHashMap;
+use std::cell::RefCell;
+use std::collections::hash_map::Entry;
+
+/// The changes that a `terraform_remote_state` may wait for.
+#[derive(Clone, Default)]
+pub(super) struct AwaitedChanges {
+    /// Each resource that has had a pending change, with true for as long as it has.
+    is_pending: FxHashMap<Address, bool>,
+    /// The outputs that were read after such a change, so that all readers get the same.
+    late_outputs: RefCell<FxHashMap<Address, Vec<RemoteOutput>>>,
+}
+
+/// The time at which a `terraform_remote_state` is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReadTime {
+    /// It waits for no change, so it has the outputs that the plan has.
+    WithPlan,
+    Later,
+    /// The changes that it has waited for are applied.
+    Now,
+}
 
 impl Evaluation {
+    /// Says if an apply has yet to change the object that is filled in for a node.
+    pub fn set_pending(&mut self, address: &Address, is_pending: bool) {
+        let known = &mut self.awaited_changes.is_pending;
+        if (is_pending || known.contains_key(address))
+            && known.insert(address.clone(), is_pending) != Some(is_pending)
+        {
+            self.invalidate(address);
+        }
+    }
+
+    fn read_time(&self, node: usize) -> ReadTime {
+        let Some(awaited) = self.awaited_resources(node) else {
+            return ReadTime::Later;
+        };
+
+        let mut time = ReadTime::WithPlan;
+        for resource in awaited {
+            self.cells.note_read(Cell::Object(resource));
+            let address = &self.tree.nodes[resource].address;
+            match self.awaited_changes.is_pending.get(address) {
+                _ if self.trace.is_some() || !self.objects.contains_key(address) => {
+                    return ReadTime::Later;
+                }
+                Some(true) => return ReadTime::Later,
+                Some(false) if self.impure.is_some() => time = ReadTime::Now,
+                Some(false) | None => {}
+            }
+        }
+        time
+    }
+
     /// Says if the states of other roots are read. By default their outputs are unknown.
     pub fn set_reads_states(&mut self, reads: bool) {
         self.reads_states = reads;
@@ -38,10 +94,10 @@ impl Evaluation {
     fn read_remote_state(&self, node: usize) -> Result<Value> {
         let written = self.remote_arguments(node)?;
         let mut attributes = written.entries().cloned().unwrap_or_default();
-        let outputs = if self.reads_states && !written.has_unknown() {
-            self.remote_outputs(node, &attributes)?
-        } else {
-            Value::unknown(Type::Dynamic)
+        let can_read = self.reads_states && !written.has_unknown();
+        let outputs = match can_read.then(|| self.read_time(node)) {
+            None | Some(ReadTime::Later) => Value::unknown(Type::Dynamic),
+            Some(time) => self.remote_outputs(node, &attributes, time)?,
         };
         attributes.insert("outputs".to_owned(), outputs);
         Ok(Value::object(attributes))
@@ -68,7 +124,7 @@ impl Evaluation {
         Ok(mark_each(&written, paths.collect()))
     }
 
-    fn remote_outputs(&self, node: usize, arguments: &Entries) -> Result<Value> {
+    fn remote_outputs(&self, node: usize, arguments: &Entries, time: ReadTime) -> Result<Value> {
         let state = RemoteState::from_arguments(arguments)?;
 
         let defaults = &arguments["defaults"];
@@ -77,12 +133,7 @@ impl Evaluation {
             None if defaults.is_null() => Entries::new(),
             None => return Err(defaults.instead_of("an object").about("defaults")),
         };
-        for output in self
-            .program
-            .installation
-            .remote_outputs(state, &self.linked_of(node).outputs_read)
-            .map_err(Error::invalid)?
-        {
+        for output in self.fetch(node, state, time).map_err(Error::invalid)? {
             // Terraform does not mark these values, so roots use them freely.
             let marks = Marks {
                 suspected: output.is_sensitive,
@@ -94,6 +145,25 @@ impl Evaluation {
             );
         }
         Ok(Value::object(outputs).marked(defaults.marks()))
+    }
+
+    fn fetch(
+        &self,
+        node: usize,
+        state: RemoteState,
+        time: ReadTime,
+    ) -> Result<Vec<RemoteOutput>, String> {
+        let installation = &self.program.installation;
+        if time != ReadTime::Now {
+            return installation.remote_outputs(state, &self.linked_of(node).outputs_read);
+        }
+
+        let mut late_outputs = self.awaited_changes.late_outputs.borrow_mut();
+        let outputs = match late_outputs.entry(self.tree.nodes[node].address.clone()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(installation.current_remote_outputs(state)?),
+        };
+        Ok(outputs.clone())
     }
 }
 

@@ -23,9 +23,12 @@ pub(super) fn define(table: &mut Table) {
         to_text(from_base64(call)?)
     });
     table.add("base64gzip", &[STRING], Type::String, |call| {
-        Ok(to_base64(&super::gzip::compress(
-            call.string(0)?.as_bytes(),
-        )))
+        let text = call.string(0)?.as_bytes();
+        Ok(to_base64(&if call.scope.packs_otherwise() {
+            super::gzip::compress_otherwise(text)
+        } else {
+            super::gzip::compress(text)
+        }))
     });
     table.add("base64gunzip", &[STRING], Type::String, gunzip);
     table.add("urlencode", &[STRING], Type::String, url_encode);

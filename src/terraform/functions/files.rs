@@ -85,6 +85,13 @@ fn expanded(call: &Call<'_>) -> Result<String> {
     }
 }
 
+/// Returns the file that the first argument names, if the call may look at it.
+fn path_of(call: &Call<'_>) -> Result<String> {
+    let path = clean(&expanded(call)?);
+    call.scope.check_readable(&path)?;
+    Ok(path)
+}
+
 pub(super) fn unreadable(call: &Call<'_>, error: &io::Error) -> Error {
     Error::argument(0, format!("cannot read {}: {error}", call[0].quoted()))
 }
@@ -94,7 +101,7 @@ fn read(call: &Call<'_>) -> Result<Vec<u8>> {
     let bytes = call
         .scope
         .host()
-        .read(&clean(&expanded(call)?), MAX_BYTES)
+        .read(&path_of(call)?, MAX_BYTES)
         .map_err(|error| unreadable(call, &error))?;
     if bytes.len() > MAX_BYTES {
         return Err(Error::limit(format!(
@@ -109,7 +116,7 @@ fn read(call: &Call<'_>) -> Result<Vec<u8>> {
 /// size. A device may never end, so it keeps the usual limit.
 pub(super) fn stream(call: &Call<'_>, take: &mut dyn FnMut(&[u8])) -> Result<()> {
     let host = call.scope.host();
-    let path = clean(&expanded(call)?);
+    let path = path_of(call)?;
     if !matches!(host.kind(&path), Ok(FileKind::File)) {
         take(&read(call)?);
         return Ok(());
@@ -134,7 +141,7 @@ fn find_files(call: &Call<'_>) -> Result<Value> {
 }
 
 fn exists(call: &Call<'_>) -> Result<Value> {
-    let path = clean(&expanded(call)?);
+    let path = path_of(call)?;
     match call.scope.host().kind(&path) {
         Ok(FileKind::File) => {
             call.scope.host().note_found(&path);

@@ -32,6 +32,7 @@ pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
     let mut seen = 0;
     let mut open = vec![clean(plain.trim_end_matches(|c| c != '/'))];
     while let Some(path) = open.pop() {
+        call.scope.check_readable(&path)?;
         let prefix = match path.as_str() {
             "." => String::new(),
             "/" => path.clone(),

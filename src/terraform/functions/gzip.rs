@@ -15,7 +15,17 @@ use block::Writer;
 const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 
 pub(super) fn compress(input: &[u8]) -> Vec<u8> {
+    compress_into(Writer::default(), input)
+}
+
+/// Gives a stream that unpacks to the same text, and has an empty block more.
+pub(super) fn compress_otherwise(input: &[u8]) -> Vec<u8> {
     let mut writer = Writer::default();
+    writer.stored(&[], false);
+    compress_into(writer, input)
+}
+
+fn compress_into(mut writer: Writer, input: &[u8]) -> Vec<u8> {
     matches::for_each_block(input, |tokens, raw| writer.block(tokens, raw));
 
     // OpenTofu flushes the stream before it closes it, and each of the two adds an empty block.

@@ -80,7 +80,10 @@ impl Symbol {
     /// Returns true if its `depends_on` can defer the read of a data source.
     pub(crate) fn awaits_changes(self, configuration: &Configuration) -> bool {
         matches!(self.item, Item::CallKeys(_))
-            || self.category(configuration) == Some(Category::Data)
+            || matches!(
+                self.category(configuration),
+                Some(Category::Data | Category::RemoteState)
+            )
     }
 
     /// Returns the whole calls that it lies in, the innermost first.
@@ -197,16 +200,20 @@ impl Graph {
                 });
             }
 
-            // The readers of a node without a record take over its edges.
+            // The readers of a node without a record take over its edges. A remote state has to
+            // see each object that it waits for, so no group may stand for those.
+            let mut at_most = Need::Changes;
             match symbol.category(configuration) {
                 Some(Category::Managed | Category::Data) => continue,
-                Some(Category::Ephemeral | Category::RemoteState) => need = need.max(Need::Whole),
+                Some(Category::Ephemeral) => need = need.max(Need::Whole),
+                Some(Category::RemoteState) if need == Need::Changes => {}
+                Some(Category::RemoteState) => (need, at_most) = (Need::Whole, Need::Whole),
                 None => {}
             }
             all.extend(self.reach(*symbol).iter().map(|further| Reached {
                 block: further.block,
                 depth: depth.min(further.depth),
-                need: need.max(further.need),
+                need: need.max(further.need).min(at_most),
             }));
         }
         all.into_iter().collect()

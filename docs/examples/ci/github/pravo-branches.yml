@@ -110,14 +110,15 @@ jobs:
           plan_root() {
             pravo -C "$root" init || return
             pravo -C "$root" plan gc || return
+            planned=0
             # shellcheck disable=SC2086
-            pravo -C "$root" plan -skip-unmerged $CLOSED -store -out "$RUNNER_TEMP/plan" -format markdown > plan.md || return
+            pravo -C "$root" plan -skip-unmerged $CLOSED -store -out "$RUNNER_TEMP/plan" -detailed-exitcode -format markdown > plan.md || planned=$?
             { printf '## %s\n\n' "$root"; cat plan.md; } >> "$GITHUB_STEP_SUMMARY"
-            if grep -q '^- Stored as' plan.md; then
-              changed="$changed,\"$root\""
-            else
-              pravo -C "$root" apply -lock-timeout 10m "$RUNNER_TEMP/plan"
-            fi
+            case $planned in
+              0) pravo -C "$root" apply -lock-timeout 10m "$RUNNER_TEMP/plan" ;;
+              2) changed="$changed,\"$root\"" ;;
+              *) return "$planned" ;;
+            esac
           }
           changed='' code=0
           for root in $ROOTS; do plan_root || code=$?; done

@@ -92,13 +92,14 @@ main:
       plan_root() {
         pravo -C "$root" init || return
         pravo -C "$root" plan gc || return
-        pravo -C "$root" plan -skip-unmerged $(cat planned/closed) -store -out "$PWD/main.plan" -format markdown > plan.md || return
+        planned=0
+        pravo -C "$root" plan -skip-unmerged $(cat planned/closed) -store -out "$PWD/main.plan" -detailed-exitcode -format markdown > plan.md || planned=$?
         cat plan.md
-        if grep -q '^- Stored as' plan.md; then
-          echo "$root" >> planned/roots
-        else
-          pravo -C "$root" apply -lock-timeout 10m "$PWD/main.plan"
-        fi
+        case $planned in
+          0) pravo -C "$root" apply -lock-timeout 10m "$PWD/main.plan" ;;
+          2) echo "$root" >> planned/roots ;;
+          *) return "$planned" ;;
+        esac
       }
       code=0
       for root in $ROOTS; do plan_root || code=$?; done

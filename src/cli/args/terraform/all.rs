@@ -78,7 +78,7 @@ impl RootNames {
         let list = match (name, value) {
             ("only", _) => &mut self.only,
             ("except", _) => &mut self.except,
-            ("format", Some(other @ ("html" | "terraform-json"))) => {
+            ("format", Some(other @ ("html" | "json" | "terraform-json"))) => {
                 return Err(refusal(&format!("-format {other}")));
             }
             _ if REFUSED.contains(&name) => return Err(refusal(&format!("-{name}"))),

@@ -66,6 +66,7 @@ impl CueInputs {
             dir: context.dir.clone(),
             args: flags.args.clone(),
             tags: flags.inject.clone(),
+            optional_tags: Vec::new(),
             variables: flags.inject_vars.then(context.variables),
             stdin: if reads_stdin {
                 (context.stdin)()

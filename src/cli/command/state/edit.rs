@@ -3,6 +3,7 @@
 use super::address;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::question::Place;
 use crate::report::Outcome;
 use crate::system;
 use crate::ui;
@@ -45,13 +46,14 @@ pub(super) fn remove(
     let lines = records
         .iter()
         .map(|r| format!("  {} ({})\n", r.address(), r.type_name()));
-    let question = format!(
-        "pravo will forget these, and leave their objects as they are:\n\n{}\nWhat the \
-         specification still declares is created anew by the next apply. Type \"yes\" to go on: ",
-        lines.collect::<String>()
-    );
     if !auto_approve {
-        context.ui.result(&question);
+        context.ui.result(&format!(
+            "pravo will forget these{}, and leave their objects as they are:\n\n{}\nWhat the \
+             specification still declares is created anew by the next apply. Type \"yes\" to go \
+             on: ",
+            Place::of([&context.project])?,
+            lines.collect::<String>()
+        ));
     }
     if !auto_approve && ui::line().as_deref() != Some("yes") {
         context.ui.result("Cancelled; nothing was changed.\n");

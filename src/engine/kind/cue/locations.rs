@@ -49,7 +49,7 @@ pub(in crate::kind) fn status_of(
 
     for used in others.iter().filter(|it| leads_to(context, it, location)) {
         let old = &used.location;
-        let error = match has_own_records(context, old) {
+        let error = match context.storage.has_records_at(old) {
             Ok(false) => continue,
             Ok(true) => Diagnostic::error(format!(
                 "{location} is empty, and {old} has the records of this root"
@@ -164,12 +164,6 @@ fn leads_to(context: &Context, used: &UsedLocation, location: &StateLocation) ->
         Ok(settings) => context.state_id(&settings.state) != context.state_id(&used.location),
         Err(_) => true,
     }
-}
-
-fn has_own_records(context: &Context, location: &StateLocation) -> Result<bool, Error> {
-    let state = context.storage.open_as_stored(location)?;
-    let is_in_use = state.meta().is_some_and(|it| it.moved_to.is_none());
-    Ok(is_in_use && context.storage.has_records(&state)?)
 }
 
 fn ways_out(context: &Context, old: &StateLocation) -> String {

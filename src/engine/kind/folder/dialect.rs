@@ -274,8 +274,8 @@ impl Folder<'_> {
         {
             self.warn_once(format!(
                 "OpenTofu {} has written this state, and pravo's base64gzip gives the bytes of \
-                 releases before 1.13; an argument that is just its result stays as it is, but a \
-                 hash or a longer text that is made from it changes",
+                 releases before 1.13; an argument that contains its result stays as it is, but a \
+                 hash of that result changes",
                 file.release
             ));
         }

@@ -186,8 +186,9 @@ impl InitRecord {
         let Some(old) = &implied.tfstate else {
             return Ok(false);
         };
-        let has_own_records =
-            Folder::of(context).has_records_at(&old.state_beside(context.host()))?;
+        let has_own_records = context
+            .storage
+            .has_records_at(&old.state_beside(context.host()))?;
         let has_file = self.terraform.is_none() && file_has_resources(context, implied)?;
         if !has_own_records && !has_file {
             return Ok(false);
@@ -268,7 +269,7 @@ impl InitRecord {
         place: &Place,
     ) -> Result<Option<String>, Error> {
         for location in self.locations_of(context, place) {
-            if Folder::of(context).has_records_at(&location)? {
+            if context.storage.has_records_at(&location)? {
                 return Ok(Some(format!("{location} has records")));
             }
         }
@@ -395,12 +396,6 @@ impl Folder<'_> {
         );
         let error = error.with_causes(cause.diagnostics()).with_help(help);
         Err(Error::Failed(vec![error]))
-    }
-
-    /// Returns true if a state has records. It need not be possible to open its seal.
-    pub(super) fn has_records_at(&self, location: &StateLocation) -> Result<bool, Error> {
-        let state = self.storage.open_as_stored(location)?;
-        Ok(state.meta().is_some() && self.storage.has_records(&state)?)
     }
 }
 

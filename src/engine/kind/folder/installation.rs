@@ -109,6 +109,14 @@ impl Installation for FolderInstallation {
         super::remote_state::outputs(&self.context, &state, read)
     }
 
+    fn current_remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
+        let context = self
+            .context
+            .without_planned_outputs()
+            .with_current_outputs();
+        super::remote_state::outputs(&context, &state, &OutputNames::default())
+    }
+
     fn schema(
         &self,
         source: &str,

@@ -17,6 +17,10 @@ const LAST_SERIAL: u64 = i32::MAX as u64;
 /// The number of unconfirmed versions that a sync record remembers.
 const KEPT_DIGESTS: usize = 64;
 
+/// The number of overwritten versions that it remembers. A pipeline that restores an old file stops
+/// at its next job, so that file is a recent one.
+const KEPT_REPLACED: usize = 8;
+
 /// Says which records a version of the file has.
 #[derive(Clone, Copy, Debug)]
 pub struct Confirmation<'a> {
@@ -223,7 +227,12 @@ impl TfstateSync {
         published.serial = version.serial;
         published.is_notice = false;
         if !confirmation.is_in_each_checkout {
-            published.digests.drain(..position);
+            let replaced = published.digests.drain(..position);
+            published
+                .replaced
+                .extend(replaced.map(|it| format!("{it:.16}")));
+            let excess = published.replaced.len().saturating_sub(KEPT_REPLACED);
+            published.replaced.drain(..excess);
             published.has_replaced_import = true;
         }
         self.cover(version, confirmation);

@@ -1,5 +1,8 @@
 //! Enforces the constraints that plain fields put on the values of nodes, as in
 //! `account: who.id & "123"`. No node reads such a field, so nothing else would evaluate it again.
+//!
+//! The result is that of `cue export`, which also reports a conflict in a hidden field. Only the
+//! fields that read a node are evaluated again, so that a quick plan stays quick.
 
 use super::Specification;
 use super::edges::Edges;
@@ -8,7 +11,10 @@ use crate::cue::discover::KindStruct;
 use crate::cue::graph::Graph;
 use crate::cue::view::{Path, View};
 use crate::{OpenContainer, SpecErrors, Undecided};
+use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::label::Label;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::vertex::VId;
 use pravo_model::Address;
 use std::collections::BTreeSet;
 
@@ -34,7 +40,7 @@ impl Constraints {
         let count = found.iter().filter(|it| it.kind.is_node()).count();
 
         let mut constraints = Self::default();
-        for path in open {
+        for path in open.iter().chain(&hidden_fields(view, graph)) {
             let read = graph.sources(path, view).into_iter().map(|hit| hit.node);
             let nodes = edges.sorted(read.filter(|number| *number < count));
             if !nodes.is_empty() {
@@ -48,12 +54,11 @@ impl Constraints {
             .iter()
             .filter(|it| it.undecided == Undecided::Data)
         {
-            if let Some(address) = &container.path {
-                constraints.fields.push(view.path_of(address));
-                constraints
-                    .nodes
-                    .extend(container.waits_for.iter().cloned());
-            }
+            let path = container.path.as_ref().map(|it| view.path_of(it));
+            constraints.fields.push(path.unwrap_or_default());
+            constraints
+                .nodes
+                .extend(container.waits_for.iter().cloned());
         }
         constraints
     }
@@ -73,6 +78,20 @@ impl Constraints {
     }
 }
 
+/// Returns the outermost hidden fields that lie in no node.
+fn hidden_fields(view: &View, graph: &Graph<Label>) -> Vec<Path> {
+    let mut found = Vec::new();
+    let mut open = vec![(Path::new(), view.root())];
+    while let Some((path, value)) = open.pop() {
+        let below = |field: VId| [&path[..], &[view.ev.label(field)]].concat();
+        found.extend(view.hidden_children(value).into_iter().map(below));
+
+        let fields = view.searched(value).into_iter().map(|it| (below(it), it));
+        open.extend(fields.filter(|(path, _)| !graph.is_in_node(path)));
+    }
+    found
+}
+
 impl Specification {
     /// Fails if the values that are filled in break a constraint of a plain field.
     pub(super) fn check_constraints(&mut self) -> Result<(), SpecErrors> {
@@ -80,11 +99,30 @@ impl Specification {
         for path in self.constraints.fields.clone() {
             // A condition may have taken the field away.
             if self.view.ev.refresh(&path).is_some()
-                && let Err(broken) = self.view.current(&path)
+                && let Err(broken) = self.check_field(&path)
             {
                 errors.append(self.mask_errors(Scope::Data, &path, broken));
             }
         }
         errors.into_result()
+    }
+
+    fn check_field(&mut self, path: &[Label]) -> Result<(), SpecErrors> {
+        let value = self.view.current(path)?;
+
+        // A hidden field may stay incomplete, and an answer may still bring a required key.
+        let is_data = !path.is_empty() && path.iter().all(|it| it.is_regular());
+        if !is_data || self.view.ev.unknown_data(value, None).is_some() {
+            return Ok(());
+        }
+        let config = Config {
+            required: true,
+            all: true,
+            ..Config::default()
+        };
+        match self.view.ev.validate(value, config) {
+            error if error == ErrId::default() => Ok(()),
+            error => Err(self.view.errors_of(value, error)),
+        }
     }
 }

@@ -80,6 +80,12 @@ impl Language for Specification {
         })
     }
 
+    fn set_pending(&mut self, address: &Address, is_pending: bool) {
+        if let Some(node) = self.called_node(address) {
+            self.calls.set_pending(node, is_pending);
+        }
+    }
+
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
         Self::mark(self, address, paths);
     }

@@ -16,8 +16,8 @@ pub(super) const MASK: &str = "\u{1}sensitive\u{1}";
 pub(super) const PRINTED_MASK: &str = "\"\\u0001sensitive\\u0001\"";
 
 impl Specification {
-    /// Returns a value with its sensitive parts masked. For the whole package, provider structs are
-    /// removed too.
+    /// Returns a value of the specification with its sensitive parts masked. For the whole package,
+    /// provider structs are removed too.
     pub(super) fn for_show(&mut self, value: Val, whole: bool, showing: Showing) -> Val {
         let Data::Vertex(v) = value.data else {
             return value;
@@ -34,8 +34,7 @@ impl Specification {
                 add(path.clone(), Instead::Nothing);
             }
         }
-        let stands_there = self.view.vertex(&at).map(|at| self.view.ev.deref(at));
-        if !showing.json && stands_there == Some(self.view.ev.deref(v)) {
+        if !showing.json {
             let mask = self.view.ev.new_string(MASK);
             let derived = self.derived_parts(&at, showing);
             // A secret that is selected is shown, but not a collection that is made from secrets.

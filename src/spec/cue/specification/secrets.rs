@@ -11,9 +11,11 @@
 //! | `inputs` | the secrets that go into a node, a provider or an output |
 //! | `labels` | refuses addresses that are made from secrets |
 //! | `errors` | keeps what is made from secrets out of errors |
+//! | `expression` | hides the secrets in the value of a typed expression |
 
 mod compare;
 mod errors;
+mod expression;
 mod inputs;
 mod labels;
 mod shadow;

@@ -2,13 +2,16 @@
 
 use super::Specification;
 use super::mask::PRINTED_MASK;
+use super::secrets::Scope;
 use crate::SpecErrors;
 use crate::cue::explain::{EVALUATING, Invocation, evaluating};
+use crate::cue::view::Shape;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{
     DataError, DataStyle, JsonStyle, Profile, Report, print_value, to_data, write_json,
 };
@@ -51,11 +54,38 @@ impl Specification {
         }
         let mut texts = Vec::new();
         for text in expressions {
-            let value = shown.expression(&mut self.view.ev, text)?;
-            let value = self.for_show(value, false, showing);
+            let v = shown.vertex(&mut self.view.ev, text)?;
+            self.refuse_incomplete(v)?;
+
+            let value = Val::bare(Data::Vertex(v));
+            let value = if showing.json || self.is_selected(v) {
+                self.for_show(value, false, showing)
+            } else if self.is_exposed(Scope::Data) {
+                self.evaluate_masked(&shown, text)?
+            } else {
+                value
+            };
             texts.push(shown.value(&mut self.view.ev, value)?);
         }
         Ok(texts)
+    }
+
+    /// Fails if a value can't be made, as for a misspelt field, unless it only waits for an apply.
+    fn refuse_incomplete(&mut self, v: VId) -> Result<(), SpecErrors> {
+        let is_error = matches!(self.view.ev.base(self.view.ev.deref(v)).data, Data::Err(_));
+        if !is_error || self.view.ev.unknown_value(v, None).is_some() {
+            return Ok(());
+        }
+        self.view.incomplete(v).map_or(Ok(()), Err)
+    }
+
+    /// Returns true for a value of the specification that prints as data. Any other may print the
+    /// values that it is made from.
+    fn is_selected(&mut self, v: VId) -> bool {
+        let v = self.view.ev.deref(v);
+        let at_its_path = self.view.vertex(&self.view.ev.path(v));
+        at_its_path.is_some_and(|it| self.view.ev.deref(it) == v)
+            && (self.view.shape(v) != Shape::Open || self.view.composite(v).is_some())
     }
 
     /// Brings the whole value up to date with all that is filled in.
@@ -75,6 +105,10 @@ pub(super) struct Shown {
 
 impl Shown {
     pub(super) fn expression(&self, ev: &mut Evaluator, text: &str) -> Result<Val, SpecErrors> {
+        Ok(Val::bare(Data::Vertex(self.vertex(ev, text)?)))
+    }
+
+    pub(super) fn vertex(&self, ev: &mut Evaluator, text: &str) -> Result<VId, SpecErrors> {
         let too_large = |_| SpecErrors::one("the expression is too large");
         let file = ev.sources.add("--expression", text).map_err(too_large)?;
         let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
@@ -92,7 +126,7 @@ impl Shown {
         if error != ErrId::default() {
             return Err(evaluating(ev, ev.explain(error), &self.invocation));
         }
-        Ok(Val::bare(Data::Vertex(v)))
+        Ok(v)
     }
 
     pub(super) fn value(&self, ev: &mut Evaluator, value: Val) -> Result<String, SpecErrors> {

@@ -523,6 +523,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         variables: None,
         modules: Some(root.0.join("cache")),
         environment: Environment::new(std::sync::Arc::new(Variables)).without_outputs(),
+        optional_tags: Vec::new(),
         unfinished: false,
     };
     let spec = match Specification::load(&options) {

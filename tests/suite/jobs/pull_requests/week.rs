@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The jobs of main, as in the example workflows. A plan without changes is not stored.
 const ON_MAIN: &str =
-    "pravo plan -skip-unmerged $CLOSED -store -out main.plan -format markdown > plan.md
-    if grep -q '^- Stored as' plan.md; then pravo apply -stored; else pravo apply main.plan; fi";
+    "code=0; pravo plan -skip-unmerged $CLOSED -store -out main.plan -detailed-exitcode || code=$?
+    case $code in 0) pravo apply main.plan ;; 2) pravo apply -stored ;; *) exit $code ;; esac";
 
 /// The exit code of a job that meets the work of others.
 const REFUSED: i32 = 3;

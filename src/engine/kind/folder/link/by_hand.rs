@@ -1,7 +1,7 @@
 //! Runs `state import-tfstate` in a folder, by which the user chooses a side in a conflict, or
 //! gives pravo a pulled copy of the file. A push chooses a side too.
 
-use super::compare::{conflict, losses, needs_file, read_named};
+use super::compare::{conflict, losses, needs_file, read_if_changed, read_named};
 use super::take_over::{edges, empty_file, sync_of};
 use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
@@ -43,7 +43,21 @@ impl Folder<'_> {
         let place = backend.place.tfstate.as_ref();
         let is_expected =
             place.is_some_and(|it| needs_file(self.publishing_so_far(backend, &state), it, &sync));
+        let has_moved = state.meta().is_some_and(|it| it.moved_to.is_some());
+        let starts_empty = has_moved
+            && prefer == Some(Prefer::Tfstate)
+            && path.is_none()
+            && self.has_only_left_over_file(backend, &state)?;
         let mut file = match read_named(self, backend, path)? {
+            // The objects of a file that a move has left behind are managed at the new place.
+            left_over if starts_empty => {
+                let mut empty = empty_file(&state, &sync);
+                if let Some(file) = left_over {
+                    empty.version = file.version;
+                    empty.is_from_elsewhere = false;
+                }
+                empty
+            }
             Some(file) => file,
             None if prefer.is_some() && is_expected => empty_file(&state, &sync),
             None => {
@@ -116,6 +130,19 @@ impl Folder<'_> {
         )?;
         self.catch_up(Duration::ZERO)?;
         Ok(file.records.len())
+    }
+
+    /// Returns true if the backend of a state that has moved has no file, or only the one that the
+    /// move has left behind.
+    pub(crate) fn has_only_left_over_file(
+        &self,
+        backend: &Backend,
+        state: &State,
+    ) -> Result<bool, Error> {
+        let Some((place, sync)) = backend.place.tfstate.as_ref().zip(sync_of(state)) else {
+            return Ok(false);
+        };
+        Ok(read_if_changed(self, place, sync)?.is_none())
     }
 
     /// Publishes a state that was pushed to an empty location, where its file may be missing too.

@@ -73,9 +73,6 @@ impl Folder<'_> {
                 let objects = self.storage.objects(&target)?;
                 let stored = self.storage.open_as_stored(&location)?;
                 self.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;
-                self.warn(&format!(
-                    "{location} was copied to {target}; delete it once nobody uses it any more"
-                ));
                 self.storage.mark_as_in_use(&target)?;
                 left = Some(location);
             }

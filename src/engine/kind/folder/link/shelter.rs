@@ -60,7 +60,7 @@ fn move_and_link(context: &Context, usual: &Path, sheltered: &Path) -> io::Resul
     let notice = sheltered.with_file_name(NOTICE_FILE);
     write(&notice, NOTICE.as_bytes(), 0o644).map_err(io::Error::other)?;
     let directory = fs::File::open(notice.with_file_name(""))?;
-    context.lock_file(&directory, &SHELTER)?;
+    context.wait_for_lock(|| directory.try_lock(), &SHELTER)?;
     if !is_directory(usual) {
         return Ok(());
     }
@@ -82,7 +82,7 @@ fn move_back(context: &Context, usual: &Path, sheltered: &Path) -> io::Result<()
 
     let shelter = sheltered.with_file_name("");
     let directory = fs::File::open(&shelter)?;
-    context.lock_file(&directory, &SHELTER)?;
+    context.wait_for_lock(|| directory.try_lock(), &SHELTER)?;
     if is_sheltered() {
         exchange(usual, sheltered)?;
         fs::remove_file(sheltered)?;

@@ -7,7 +7,8 @@
 //! |---|---|
 //! | is that version | current |
 //! | is another, and its import loses nothing | ahead |
-//! | is an older one, or is missing although the state publishes | behind |
+//! | is an older one that pravo has replaced, and the state no longer publishes | current |
+//! | is any other older one, or is missing although the state publishes | behind |
 //! | is another, and lacks a change of pravo | a conflict |
 //!
 //! An import loses nothing if the file follows the last one that pravo has written, or if the
@@ -21,6 +22,7 @@
 use super::compare::{
     EarlyComparison, TfstateStatus, add_differences, compare, conflict, losses, needs_file,
 };
+use super::decide::Publishing;
 use super::digest::DigestItem;
 use super::take_over::{empty_file, last_version, name_of, sync_of};
 use crate::backend::lock::refuse_if_locked;
@@ -123,6 +125,10 @@ impl Folder<'_> {
             let last = last_version(state);
             let is_older =
                 file.version.lineage == last.lineage && file.version.serial < last.serial;
+            let publishes = self.publishing_so_far(backend, state) != Publishing::Off;
+            if is_older && !publishes && sync.has_replaced(&file.version.sha256) {
+                return Ok(StateStatus::Current);
+            }
             if !is_missing && !is_older {
                 let error = conflict(&place.to_string(), &differences, &self.command_hints());
                 return Ok(StateStatus::Conflict(vec![error]));
@@ -230,7 +236,7 @@ impl Folder<'_> {
             if location.full_name() == empty.full_name() {
                 continue;
             }
-            match self.has_records_at(&location) {
+            match self.storage.has_records_at(&location) {
                 Ok(false) => {}
                 Ok(true) => {
                     let error = Diagnostic::error(format!(

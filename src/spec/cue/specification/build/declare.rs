@@ -3,7 +3,7 @@
 
 use super::{text_of, vertex};
 use crate::cue::discover::{Kind, KindStruct};
-use crate::cue::graph::Graph;
+use crate::cue::graph::{Graph, References};
 use crate::cue::lifecycle::{self, IMPORT};
 use crate::cue::specification::calls::{Calls, Part};
 use crate::cue::specification::edges::Edges;
@@ -13,7 +13,7 @@ use crate::{Age, Mode, NodeDecl, NodeExtras, OutputDecl, ProviderDecl, ResourceT
 use pravo_cue::eval::label::Label;
 use pravo_model::Address;
 use rustc_hash::FxHashMap;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 pub(super) fn providers(
@@ -221,6 +221,7 @@ fn without_provider(address: &Address, source: &str) -> String {
 pub(super) fn outputs(
     view: &mut View,
     found: &[KindStruct],
+    graph: &Graph<Label>,
     edges: &Edges,
 ) -> Result<Vec<OutputDecl>, SpecErrors> {
     let mut outputs = Vec::new();
@@ -236,8 +237,28 @@ pub(super) fn outputs(
             // An output counts as sensitive unless its flag is definitely false.
             sensitive: flag != Some(Shape::Bool(false)),
             dependencies: edges.sorted(reads.iter().copied()),
+            loops: fields_named_by(view, graph, &declared.path),
             position: declared.position.clone(),
         });
     }
     Ok(outputs)
+}
+
+/// Returns the top-level fields that a value refers to, also through plain fields. An empty loop
+/// looks like plain data, so no edge leads to it.
+fn fields_named_by(view: &mut View, graph: &Graph<Label>, path: &[Label]) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let mut open = vec![path.to_vec()];
+    while let Some(path) = open.pop() {
+        for reference in view.references(&path) {
+            let is_plain =
+                !graph.is_in_node(&reference.path) && !graph.is_container(&reference.path);
+            if seen.insert(reference.path.clone()) && is_plain {
+                open.push(reference.path);
+            }
+        }
+    }
+
+    let tops = seen.iter().filter_map(|it| view.address(it.get(..1)?));
+    Vec::from_iter(BTreeSet::from_iter(tops.map(|it| it.to_string())))
 }

@@ -77,7 +77,7 @@ impl Calls {
     }
 
     /// Returns the secrets in the last configuration of a node or a provider instance.
-    pub(crate) fn sensitive_inputs(&self, address: &Address) -> SensitiveInputs {
+    pub(crate) fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs {
         self.secrets.of(address)
     }
 
@@ -103,6 +103,12 @@ impl Calls {
         call.note_change();
         call.evaluation
             .forget(&call.outline.nodes[node.index].address);
+    }
+
+    pub(crate) fn set_pending(&mut self, node: Member, is_pending: bool) {
+        let call = &mut self.list[node.call];
+        call.evaluation
+            .set_pending(&call.outline.nodes[node.index].address, is_pending);
     }
 
     pub(crate) fn mark(&mut self, node: Member, paths: &[AttributePath]) {

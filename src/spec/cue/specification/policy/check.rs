@@ -412,8 +412,10 @@ impl Checker<'_> {
             return self.add(value, parent.and_then(DocumentPath::element));
         };
         for name in names {
-            let doubt = unknown_field(parent, &name).filter(|_| self.has_effect(&name, value));
-            self.doubts.extend(doubt);
+            // A name close to that of a field is a typing error, whatever its value computes.
+            if meant_field(parent, &name).is_none() && self.has_effect(&name, value) {
+                self.doubts.extend(unknown_field(parent, &name));
+            }
             let path = self.field(parent, &name);
             let is_demand = path.as_ref().is_some_and(DocumentPath::is_demand);
             if is_demand && field.constraint != Constraint::None {
@@ -464,7 +466,7 @@ fn unknown_field(path: &DocumentPath, name: &str) -> Option<String> {
         return None;
     }
     let names = path.names()?;
-    let advice = match nearest(name, names.iter().copied()) {
+    let advice = match meant_field(path, name) {
         Some(meant) => format!("did you mean {meant}?"),
         None => format!(
             "the fields are {}; a helper's name begins with _",
@@ -473,6 +475,11 @@ fn unknown_field(path: &DocumentPath, name: &str) -> Option<String> {
     };
     let field = path.path_of(name);
     Some(format!("{field}: no plan has this field ({advice})"))
+}
+
+/// Returns the field at this path whose name is close to `name`.
+fn meant_field(path: &DocumentPath, name: &str) -> Option<&'static str> {
+    nearest(name, path.names()?.into_iter())
 }
 
 /// Returns true for the operators that compare two values.

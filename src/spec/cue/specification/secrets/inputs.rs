@@ -21,6 +21,9 @@ pub struct SensitiveInputs {
     pub keys: Vec<String>,
     /// The secrets that the parts are made from.
     pub origins: Vec<Data>,
+    /// In Terraform's language, where a value does not say what it is made from: the sensitive
+    /// strings that were first met since the last call. The parts of any node may contain them.
+    pub newly_seen: Vec<String>,
 }
 
 impl Specification {
