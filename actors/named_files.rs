@@ -44,21 +44,6 @@ const SKIPPED: [&str; 6] = [
     "pravo.state",
 ];
 
-/// The endings of the files that pravo reads in a folder. Their edits show in the configuration.
-const FOLDER_SOURCES: [&str; 8] = [
-    ".tf",
-    ".tf.json",
-    ".tofu",
-    ".tofu.json",
-    ".tfvars",
-    ".tfvars.json",
-    ".lock.hcl",
-    "pravo.hcl",
-];
-
-/// The same for the directory of a root in CUE.
-const CUE_SOURCES: [&str; 2] = [".cue", ".lock.hcl"];
-
 /// Without a repository, the checkout is taken to begin this many directories above the root.
 const ASSUMED_DEPTH: usize = 3;
 
@@ -195,15 +180,10 @@ impl NamedFiles {
     fn is_skipped(&self, directory: &Path, name: &str) -> bool {
         // Terraform's file has a backup, a lock and a copy, and each write begins with a draft.
         let is_draft = name.starts_with(".tmp") && name.len() == ".tmpXXXXXX".len();
-        if SKIPPED.contains(&name) || name.contains(".tfstate") || is_draft {
-            return true;
-        }
-
-        let ends_in = |endings: &[&str]| endings.iter().any(|it| name.ends_with(it));
-        match self.syntax {
-            Syntax::Terraform => ends_in(&FOLDER_SOURCES),
-            Syntax::Cue => ends_in(&CUE_SOURCES) && directory == self.root,
-        }
+        SKIPPED.contains(&name)
+            || name.contains(".tfstate")
+            || is_draft
+            || self.syntax.is_source(name, directory == self.root)
     }
 
     fn digest_at(&self, path: PathBuf, metadata: &Metadata) -> Option<String> {

@@ -129,7 +129,7 @@ impl DestroyGate {
         may_apply.then_some(unread.place.as_str())
     }
 
-    /// Returns another record that wants its object to stay, and compares with a record as `wanted`.
+    /// Returns another record whose object stays, and that compares with a record as `wanted`.
     fn other_holder<'a>(
         &'a self,
         record: &'a Record,

@@ -201,7 +201,7 @@ impl PlanFile {
     /// Locks the file against other commands. Each change replaces the file.
     fn lock(&self, context: &Context) -> io::Result<File> {
         loop {
-            // NFS locks only a file that is open for writing. A read-only one can still be replaced.
+            // NFS locks only a file that is open for writing. A read-only one is still replaced.
             let writable = File::options().read(true).write(true).open(&self.absolute);
             let file = writable.or_else(|_| File::open(&self.absolute))?;
             context.wait_for_lock(|| file.try_lock(), self)?;

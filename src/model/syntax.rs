@@ -156,6 +156,27 @@ impl Syntax {
         }
     }
 
+    /// Returns true if pravo reads a file of this name as a part of a root, in the root's own
+    /// directory or in another. The edits of such a file show in the configuration.
+    pub fn is_source(self, name: &str, is_in_root: bool) -> bool {
+        const OF_FOLDERS: [&str; 8] = [
+            ".tf",
+            ".tf.json",
+            ".tofu",
+            ".tofu.json",
+            ".tfvars",
+            ".tfvars.json",
+            ".lock.hcl",
+            "pravo.hcl",
+        ];
+
+        let ends_in = |endings: &[&str]| endings.iter().any(|it| name.ends_with(it));
+        match self {
+            Self::Terraform => ends_in(&OF_FOLDERS),
+            Self::Cue => is_in_root && ends_in(&[".cue", ".lock.hcl"]),
+        }
+    }
+
     /// Returns true if a root may use the default configuration of a provider without declaring it.
     pub fn implies_default_providers(self) -> bool {
         self == Self::Terraform

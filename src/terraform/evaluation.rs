@@ -97,6 +97,8 @@ pub struct Evaluation {
     /// The mistakes that a validation has found, and that OpenTofu's lets pass.
     doubts: RefCell<Vec<Diagnostic>>,
     seen_secrets: RefCell<seen_secrets::SeenSecrets>,
+    /// What an apply has made from files, if this evaluation checks one.
+    files_of_apply: files_before_apply::FileValues,
     /// True while `base64gzip` gives other bytes than usual.
     packs_otherwise: bool,
     /// During an apply, the result of each call such as `uuid()`.
@@ -126,7 +128,7 @@ impl Evaluation {
     }
 
     /// Starts an independent evaluation of the same folder, with all these objects filled in. No
-    /// computed value is shared.
+    /// computed value is shared, except for what an apply has made from files.
     ///
     /// # Errors
     /// See [`Evaluation::fill`].
@@ -137,6 +139,9 @@ impl Evaluation {
         let mut other = Self::of(Arc::clone(&self.program));
         other.reads_states = self.reads_states;
         other.awaited_changes = self.awaited_changes.clone();
+        if self.impure.is_some() {
+            other.files_of_apply = self.read_files();
+        }
         for (address, schema, object) in objects {
             other
                 .objects
@@ -162,6 +167,7 @@ impl Evaluation {
             found: edges::Found::default(),
             doubts: RefCell::default(),
             seen_secrets: RefCell::default(),
+            files_of_apply: files_before_apply::FileValues::default(),
             packs_otherwise: false,
             impure: None,
         }
@@ -225,7 +231,7 @@ impl Evaluation {
         self.impure = Some(RefCell::default());
         self.passed_gates.clear();
         self.cells.clear();
-        self.read_files_before_apply();
+        self.read_files();
     }
 
     /// Checks the preconditions of a node, and returns its configuration.

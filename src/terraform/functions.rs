@@ -157,9 +157,37 @@ pub(crate) struct Function {
 #[derive(Clone)]
 struct Parameter {
     kind: Type,
+    /// What a parameter of any type wants all the same.
+    collection: Option<Collection>,
     takes_null: bool,
     unknowns: Unknowns,
     marks: Marking,
+}
+
+/// A kind of collection, whatever its elements are.
+#[derive(Clone, Copy)]
+enum Collection {
+    /// A list, a tuple or a set.
+    Sequence,
+    /// A list or a tuple.
+    Ordered,
+    /// A map or an object.
+    Mapping,
+}
+
+impl Collection {
+    /// Fails for an unknown of another type. The function itself checks a known value.
+    fn check_unknown(self, argument: &Value) -> Result<()> {
+        let (fits, wanted) = match self {
+            Self::Sequence => (argument.is_sequence(), "a list"),
+            Self::Ordered => (argument.is_sequence() && !argument.is_set(), "a list"),
+            Self::Mapping => (argument.is_mapping(), "a map"),
+        };
+        if fits || !argument.is_unknown() || argument.is_untyped() {
+            return Ok(());
+        }
+        Err(argument.instead_of(wanted))
+    }
 }
 
 /// The unknowns that a function is called with. Any others make its result unknown.
@@ -192,6 +220,7 @@ impl Parameter {
     const fn of(kind: Type) -> Self {
         Self {
             kind,
+            collection: None,
             takes_null: false,
             unknowns: Unknowns::None,
             marks: Marking::All,
@@ -207,6 +236,11 @@ impl Parameter {
         self
     }
 
+    const fn collection(mut self, collection: Collection) -> Self {
+        self.collection = Some(collection);
+        self
+    }
+
     const fn unknowns(mut self, unknowns: Unknowns) -> Self {
         self.unknowns = unknowns;
         self
@@ -218,6 +252,9 @@ impl Parameter {
     }
 
     fn convert(&self, argument: &Value) -> Result<Value> {
+        if let Some(collection) = self.collection {
+            collection.check_unknown(argument)?;
+        }
         if self.takes_null {
             convert(argument, &self.kind)
         } else {

@@ -1,7 +1,7 @@
 //! Evaluates the cases of `expressions.json` with `console`.
 
 use crate::case::Case;
-use crate::program::{Outcome, Program};
+use crate::program::{NEWER_OPENTOFU, Outcome, Program, can_record_with};
 use crate::world::PRAVO;
 use crate::{answers, data_path, trial};
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -20,24 +20,9 @@ const SECRET: &str = "hush-4711";
 /// A line that the console echoes. It sets the answer apart from earlier warnings.
 const MARKER: &str = "\"=== answer ===\"\n";
 
-/// The calls that fail in the recorded release and work in OpenTofu 1.13, whose values were not
-/// recorded. pravo evaluates them, except where `try` or `can` asks whether they fail.
-const LATER_CALLS: [(&str, &str); 14] = [
-    (r#"contains(["a", null], var.none)"#, "true"),
-    ("contains(var.names, null)", "false"),
-    ("assumeequal(1, 1)", "1"),
-    ("assumenotnull(1)", "1"),
-    (r#"assumestringprefix("ab", "a")"#, r#""ab""#),
-    ("assumelistlength(tolist([7]), 1, 2)[0]", "7"),
-    ("assumelistlengthmin(tolist([7]), 0)[0]", "7"),
-    ("assumelistlengthmax(tolist([7]), 2)[0]", "7"),
-    ("assumemaplength(tomap({a = 7}), 1, 2).a", "7"),
-    ("assumemaplengthmin(tomap({a = 7}), 0).a", "7"),
-    ("assumemaplengthmax(tomap({a = 7}), 2).a", "7"),
-    ("one(assumesetlength(toset([7]), 1, 2))", "7"),
-    ("one(assumesetlengthmin(toset([7]), 0))", "7"),
-    ("one(assumesetlengthmax(toset([7]), 2))", "7"),
-];
+/// A state of the newer OpenTofu, which makes pravo follow that release inside `try` and `can`.
+const NEWER_STATE: &str = r#"{"version": 4, "terraform_version": "1.13.14", "serial": 1,
+    "lineage": "a", "outputs": {}, "resources": []}"#;
 
 static DOCUMENT: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_slice(&fs::read(data_path(FILE)).unwrap()).unwrap());
@@ -45,7 +30,7 @@ static DOCUMENT: LazyLock<Value> =
 /// The answers to the lines of all cases that have a value and no file of their own. One console
 /// gives them, which is much quicker than a process for each. It stops at a line that fails.
 static SHARED_ANSWERS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
-    let shared = cases().iter().filter(|it| it.get("tf").is_none());
+    let shared = cases().iter().filter(|it| has_usual_folder(it));
     let lines = Vec::from_iter(shared.flat_map(lines_of).map(|(line, _)| line));
 
     let outcome = run_console(&prepare(PRAVO, &Value::Null), &lines);
@@ -58,11 +43,15 @@ fn cases() -> &'static [Value] {
     DOCUMENT["cases"].as_array().unwrap()
 }
 
+fn has_usual_folder(case: &Value) -> bool {
+    case.get("tf").is_none() && case.get("only").is_none()
+}
+
 pub(crate) fn checks() -> Vec<Trial> {
-    let mut trials = vec![
-        trial("every_function_has_a_case", every_function_has_a_case),
-        trial("later_calls_work", later_calls_work),
-    ];
+    let mut trials = vec![trial(
+        "every_function_has_a_case",
+        every_function_has_a_case,
+    )];
     for case in cases() {
         let name = case["name"].as_str().unwrap().replace('/', "::");
         trials.push(trial(&format!("expressions::{name}"), || check(case)));
@@ -71,14 +60,14 @@ pub(crate) fn checks() -> Vec<Trial> {
 }
 
 fn check(case: &Value) {
-    if case.get("error").is_some() {
+    if case.get("error").is_some() && case.get("in_pravo").is_none() {
         return check_error(case);
     }
 
     let lines = lines_of(case);
     assert!(!lines.is_empty(), "the case has no recorded answer");
     for (line, recorded) in lines {
-        let shared = case.get("tf").is_none().then(|| SHARED_ANSWERS.get(&line));
+        let shared = has_usual_folder(case).then(|| SHARED_ANSWERS.get(&line));
         let actual = match shared.flatten() {
             Some(answer) => Ok(answer.clone()),
             None => evaluate(&prepare(PRAVO, case), &line).map_err(|it| it.stderr),
@@ -90,6 +79,10 @@ fn check(case: &Value) {
 /// Returns each line that a case asks the console, with its recorded answer.
 fn lines_of(case: &Value) -> Vec<(String, &str)> {
     let expression = case["expr"].as_str().unwrap();
+    if let Some(own) = case["in_pravo"].as_str() {
+        return vec![(expression.to_owned(), own)];
+    }
+
     let lines = [
         (expression.to_owned(), "value"),
         (format!("type({expression})"), "type"),
@@ -103,7 +96,11 @@ fn lines_of(case: &Value) -> Vec<(String, &str)> {
 
 fn check_error(case: &Value) {
     let expression = case["expr"].as_str().unwrap();
-    let expression = &if LATER_CALLS.iter().any(|(call, _)| *call == expression) {
+
+    // pravo evaluates what only the newer release can, except where `try` asks whether it fails.
+    let works_later = |it: &Value| it["expr"] == expression && it.get("value").is_some();
+    let mut newer = cases().iter().filter(|it| it.get("only").is_some());
+    let expression = &if newer.any(works_later) {
         format!("try({expression})")
     } else {
         expression.to_owned()
@@ -112,14 +109,6 @@ fn check_error(case: &Value) {
     let failure = evaluate(&prepare(PRAVO, case), expression).expect_err(expression);
     let is_leaked = case["hides_secret"] == true && failure.printed().contains(SECRET);
     assert!(!is_leaked, "{expression} prints the secret");
-}
-
-fn later_calls_work() {
-    let program = prepare(PRAVO, &Value::Null);
-    for (call, value) in LATER_CALLS {
-        let actual = evaluate(&program, call).map_err(|it| it.stderr);
-        assert_eq!(actual.as_deref(), Ok(value), "{call}");
-    }
 }
 
 /// A function has a case if an expression with a value calls it, or a root does.
@@ -132,8 +121,7 @@ fn every_function_has_a_case() {
     let with_value = cases().iter().filter(|it| it.get("value").is_some());
     let sources = with_value
         .map(|it| it["expr"].as_str().unwrap())
-        .chain(files)
-        .chain(LATER_CALLS.map(|(call, _)| call));
+        .chain(files);
 
     let call = Regex::new(r"(\w+)\(").unwrap();
     let calls = sources.flat_map(|text| call.captures_iter(text));
@@ -164,11 +152,16 @@ pub(crate) fn record() {
 
 /// Returns a case with the answers of OpenTofu.
 fn answered(case: &Value) -> Value {
-    let program = prepare("tofu", case);
+    let peer = case["only"].as_str().unwrap_or("tofu");
+    if !can_record_with(peer) {
+        return case.clone();
+    }
+
+    let program = prepare(peer, case);
     let expression = case["expr"].as_str().unwrap();
     let mut case = case.clone();
     let fields = case.as_object_mut().unwrap();
-    fields.retain(|name, _| ["name", "expr", "tf"].contains(&name.as_str()));
+    fields.retain(|name, _| ["name", "only", "expr", "tf", "in_pravo"].contains(&name.as_str()));
 
     let value = match evaluate(&program, expression) {
         Ok(value) => value,
@@ -209,6 +202,9 @@ fn prepare(executable: &str, case: &Value) -> Program {
     }
     if let Some(text) = case["tf"].as_str() {
         program.write("case.tf", text);
+    }
+    if case["only"] == NEWER_OPENTOFU {
+        program.write("terraform.tfstate", NEWER_STATE);
     }
     program
 }

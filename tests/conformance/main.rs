@@ -40,7 +40,9 @@ fn checks() -> Vec<Trial> {
     for case in Case::all("roots") {
         let needs_mirror = case.needs_mirror();
         trials.push(case_trial("roots", &case, roots::check).with_ignored_flag(needs_mirror));
-        trials.push(case_trial("take_over", &case, roots::take_over).with_ignored_flag(true));
+        if case.peer() == "tofu" {
+            trials.push(case_trial("take_over", &case, roots::take_over).with_ignored_flag(true));
+        }
     }
     for case in Case::all("requests") {
         trials.push(case_trial("requests", &case, requests::check));
@@ -58,13 +60,17 @@ fn recordings() -> Vec<Trial> {
         trial("inits", inits::record),
     ];
 
-    for case in Case::all("roots") {
+    let cases = |directory| {
+        let all = Case::all(directory).into_iter();
+        all.filter(|it| program::can_record_with(it.peer()))
+    };
+    for case in cases("roots") {
         trials.push(case_trial("roots", &case, roots::record));
     }
-    for case in Case::all("requests") {
+    for case in cases("requests") {
         trials.push(case_trial("requests", &case, requests::record));
     }
-    for case in Case::all("suites") {
+    for case in cases("suites") {
         trials.push(case_trial("suites", &case, suites::record));
     }
     trials

@@ -18,6 +18,14 @@ static CLOSED_PORT: LazyLock<Socket> = LazyLock::new(|| {
     socket
 });
 
+/// The name of OpenTofu 1.13 on the path. No package has it yet, so no check runs it.
+pub(crate) const NEWER_OPENTOFU: &str = "tofu1.13";
+
+/// Returns false for the cases of a peer that is optional and missing. They keep their answers.
+pub(crate) fn can_record_with(peer: &str) -> bool {
+    peer != NEWER_OPENTOFU || Command::new(peer).arg("version").output().is_ok()
+}
+
 /// A program and its folder. Caches and plan files lie beside the folder.
 pub(crate) struct Program {
     pub(crate) executable: String,

@@ -567,7 +567,7 @@ fn two_open_branches_of_an_earlier_state_are_followed_with_git() {
         has(&earlier.ok("apply -stored"), "0 added, 1 changed");
 
         earlier.world.shell("git checkout -q database");
-        has(&earlier.ok("apply applied.plan"), "already");
+        has(&earlier.ok("apply applied.plan"), "Nothing is left to do");
 
         // Main leaves the work of all three alone, until they are closed.
         earlier.world.shell("git checkout -q main");

@@ -4,5 +4,6 @@ mod browser;
 mod completions;
 mod escaping;
 mod mcp;
+mod questions;
 mod terragrunt;
 mod viewer;

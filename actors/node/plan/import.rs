@@ -108,7 +108,8 @@ pub(super) async fn import(
 
     // The node is now planned against the imported object, with any generated configuration.
     if let PlanGoal::Declared(task) = &mut work.goal {
-        task.causes = vec![Reason::Imported(shown)];
+        task.causes.retain(|it| *it == Reason::ReplacementRequested);
+        task.causes.insert(0, Reason::Imported(shown));
         task.config = refreshed
             .written
             .clone()

@@ -1,7 +1,7 @@
 //! Stops a replacement that may only come from the bytes of `base64gzip`.
 //!
-//! OpenTofu 1.13 packs a text into other bytes than pravo does. A record that it has written may hold
-//! a hash of them, and nothing tells if the text behind that hash has changed too.
+//! OpenTofu 1.13 packs a text into other bytes than pravo does. A record that it has written may
+//! hold a hash of them, and nothing tells if the text behind that hash has changed too.
 
 use super::PlanRun;
 use crate::evaluator::FindPackedArguments;

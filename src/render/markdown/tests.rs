@@ -48,14 +48,14 @@ fn destroys_come_first_and_everything_else_is_counted() {
 
 #[test]
 fn a_list_of_destroys_that_cannot_fit_says_so() {
+    let report = PlanFacts {
+        facts: vec![("Stored as", "plan-3fa9c1d2".to_owned())],
+        ..PlanFacts::default()
+    };
     for limit in [1000, 65_000] {
-        let found = markdown(
-            &plan(10_000),
-            &PlanFacts::default(),
-            Style::default(),
-            limit,
-        );
+        let found = markdown(&plan(10_000), &report, Style::default(), limit);
         assert!(found.text.len() <= limit);
+        assert!(found.text.contains("- Stored as"), "{limit}");
         let named = found.text.matches("zone.vm_").count();
         assert_eq!(named + found.unnamed_destroys, 10_000);
         let alert = format!("incomplete: {} more destroyed", found.unnamed_destroys);

@@ -49,6 +49,9 @@ pub(crate) enum Shape {
     Error(ErrId),
 }
 
+/// The name of a typed expression among the sources.
+pub(crate) const EXPRESSION: &str = "--expression";
+
 /// The evaluated package of a root.
 pub(crate) struct View {
     pub(crate) ev: Evaluator,
@@ -155,13 +158,14 @@ impl View {
             .collect()
     }
 
-    /// Returns true if a text stands in a CUE file, other than as a part of a longer word.
+    /// Returns true if a text stands in a CUE file or a typed expression, other than as a part of a
+    /// longer word.
     pub(crate) fn is_in_source(&self, text: &str) -> bool {
         let files = self
             .ev
             .sources
             .iter()
-            .filter(|source| source.name().ends_with(".cue"));
+            .filter(|source| source.name().ends_with(".cue") || source.name() == EXPRESSION);
         files.map(|file| file.text().as_str()).any(|source| {
             source.match_indices(text).any(|(at, _)| {
                 !source[..at].ends_with(char::is_alphanumeric)

@@ -151,7 +151,11 @@ impl Evaluation {
         errors: &mut Errors,
     ) -> Expansion {
         let edges = self.edges_of_keys(instance, item);
-        let mut waits_for = edges.nodes.to_vec();
+        let unread = edges.nodes.iter().filter(|it| self.is_read_later(**it));
+        let before_reads = unread.filter_map(|it| self.awaited_resources(*it));
+        let before_reads = Vec::from_iter(before_reads.flatten());
+
+        let mut waits_for = [&edges.nodes[..], &before_reads].concat();
         waits_for.retain(|node| self.resource_of(*node).category.has_record());
         waits_for.extend(
             edges
@@ -190,6 +194,7 @@ impl Evaluation {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())
                     && awaited_states.is_empty()
+                    && before_reads.is_empty()
                     && (self.configuration().is_called()
                         || self.configuration().require_values().is_ok())
             };

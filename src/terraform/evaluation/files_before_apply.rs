@@ -7,19 +7,38 @@
 use super::Evaluation;
 use crate::module::names::Item;
 use crate::syntax::Expression;
+use crate::value::Value;
 use pravo_hcl::Kind;
+use pravo_model::Step;
+use rustc_hash::FxHashMap;
+
+/// The values of the items that read files, by the path of their module's instance.
+#[derive(Default)]
+pub(super) struct FileValues(FxHashMap<Vec<(String, Option<Step>)>, FxHashMap<Item, Value>>);
 
 impl Evaluation {
     /// Computes each item that reads a file. Its readers report any error.
-    pub(super) fn read_files_before_apply(&self) {
+    pub(super) fn read_files(&self) -> FileValues {
         let modules = 0..self.configuration().modules.len();
         let by_module = Vec::from_iter(modules.map(|it| self.items_with_files(it)));
 
+        let mut values = FileValues::default();
         for (index, instance) in self.tree.instances.iter().enumerate() {
             for item in &by_module[instance.module] {
-                self.item(index, *item).ok();
+                if let Some(value) = self.item(index, *item).ok().filter(|it| !it.has_unknown()) {
+                    let of_instance = values.0.entry(instance.path.clone()).or_default();
+                    of_instance.insert(*item, value);
+                }
             }
         }
+        values
+    }
+
+    /// Returns the value that the apply has used for an item, in the evaluation that checks that
+    /// apply. The file may be overwritten by now.
+    pub(super) fn value_in_apply(&self, instance: usize, item: Item) -> Option<Value> {
+        let path = &self.tree.instances[instance].path;
+        self.files_of_apply.0.get(path)?.get(&item).cloned()
     }
 
     fn items_with_files(&self, module: usize) -> Vec<Item> {

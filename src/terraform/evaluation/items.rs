@@ -25,6 +25,10 @@ impl Evaluation {
     }
 
     fn compute(&self, instance: usize, item: Item) -> Result<Value> {
+        if let Some(value) = self.value_in_apply(instance, item) {
+            return Ok(value);
+        }
+
         let text = self.text_of(instance);
         let frame = Frame::of_item(self, instance, item);
 

@@ -49,6 +49,11 @@ impl Evaluation {
         }
     }
 
+    /// Returns true for a `terraform_remote_state` that waits for a change in its `depends_on`.
+    pub(super) fn is_read_later(&self, node: usize) -> bool {
+        self.is_remote_state(node) && self.read_time(node) == ReadTime::Later
+    }
+
     fn read_time(&self, node: usize) -> ReadTime {
         let Some(awaited) = self.awaited_resources(node) else {
             return ReadTime::Later;

@@ -1,7 +1,7 @@
 //! Collects the sensitive strings that expressions have met.
 //!
-//! A mark says that a value is made from a secret, but not from which. A provider may take the value
-//! apart and return the password inside it, so the planner has to know that password too.
+//! A mark says that a value is made from a secret, but not from which. A provider may take the
+//! value apart and return the password inside it, so the planner has to know that password too.
 
 use crate::value::{Marks, Value};
 use pravo_model::secret_search::MIN_INFIX_BYTES;

@@ -3,7 +3,7 @@
 //! A plan relies on the promise. The apply calls the function again with the real value, and fails
 //! if the promise was false. No error shows a value, since it may be a secret.
 
-use super::{AS_IT_IS, Call, MOVED, NUMBER, Parameter, STRING, Table, Unknowns};
+use super::{ANY, AS_IT_IS, Call, Marking, NUMBER, Parameter, STRING, Table, Unknowns};
 use crate::convert::convert;
 use crate::error::{Error, Result};
 use crate::limits::MAX_ELEMENTS;
@@ -12,7 +12,8 @@ use crate::value::{Range, Value, equals};
 use pravo_model::Type;
 
 pub(super) fn define(table: &mut Table) {
-    table.add("assumenotnull", &[AS_IT_IS], Type::Dynamic, not_null);
+    let any = AS_IT_IS.marks(Marking::All);
+    table.add("assumenotnull", &[any], Type::Dynamic, not_null);
     table.add("assumeequal", &[AS_IT_IS, AS_IT_IS], Type::Dynamic, equal);
 
     let text = STRING.nullable().unknowns(Unknowns::Any);
@@ -33,7 +34,7 @@ pub(super) fn define(table: &mut Table) {
         let name = format!("assume{noun}length");
         let collection = Parameter {
             kind,
-            ..MOVED.nullable().unknowns(Unknowns::Any)
+            ..ANY.unknowns(Unknowns::Any)
         };
         let parameters = [collection, NUMBER, NUMBER];
 

@@ -1,6 +1,6 @@
 //! The functions on lists and tuples.
 
-use super::{ANY, Call, MOVED, Marking, NUMBER, Parameter, Table, Unknowns};
+use super::{ANY, Call, Collection, MOVED, Marking, NUMBER, Parameter, Table, Unknowns};
 use crate::convert::{common_type, convert};
 use crate::error::{Error, Result};
 use crate::limits::check_elements;
@@ -24,6 +24,9 @@ pub(super) fn define(table: &mut Table) {
         .unknowns(Unknowns::Elements)
         .marks(Marking::Outer);
 
+    let ordered = || MOVED.collection(Collection::Ordered);
+    let sequence = |parameter: Parameter| parameter.collection(Collection::Sequence);
+
     let same_type = |call: &Call<'_>| Some(call[0].kind());
     let element_type = |call: &Call<'_>| call[0].element_type().cloned();
     let list_type = |call: &Call<'_>| call[0].element_type().cloned().map(list);
@@ -43,7 +46,7 @@ pub(super) fn define(table: &mut Table) {
         .variadic(CANDIDATE);
     table.add("compact", &strings, list(Type::String), compact);
     table
-        .add("concat", &[MOVED], Dynamic, concat)
+        .add("concat", &[ordered()], Dynamic, concat)
         .variadic(MOVED)
         .inferred(common_list_type);
     table.add(
@@ -59,7 +62,7 @@ pub(super) fn define(table: &mut Table) {
         .add("distinct", &[any_list()], Dynamic, distinct)
         .inferred(same_type);
     table
-        .add("element", &[MOVED, NUMBER], Dynamic, element)
+        .add("element", &[ordered(), NUMBER], Dynamic, element)
         .nullable()
         .inferred(element_type);
     table.add("flatten", &[MOVED], Dynamic, flatten);
@@ -79,14 +82,14 @@ pub(super) fn define(table: &mut Table) {
         )
         .inferred(same_type);
     table
-        .add("one", &[PARTLY_KNOWN], Dynamic, one)
+        .add("one", &[sequence(PARTLY_KNOWN)], Dynamic, one)
         .nullable()
         .inferred(element_type);
     table
-        .add("reverse", &[MOVED], Dynamic, reverse)
+        .add("reverse", &[sequence(MOVED)], Dynamic, reverse)
         .inferred(list_type);
     table
-        .add("slice", &[MOVED, NUMBER, NUMBER], Dynamic, slice)
+        .add("slice", &[ordered(), NUMBER, NUMBER], Dynamic, slice)
         .inferred(list_type);
     table
         .add("sort", &strings, list(Type::String), sort)

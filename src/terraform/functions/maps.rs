@@ -1,6 +1,6 @@
 //! The functions on maps and objects.
 
-use super::{AS_IT_IS, Call, MOVED, Parameter, STRING, Table, Unknowns};
+use super::{AS_IT_IS, Call, Collection, MOVED, Parameter, STRING, Table, Unknowns};
 use crate::convert::convert;
 use crate::error::{Error, Result};
 use crate::expression::access;
@@ -11,10 +11,11 @@ use std::collections::BTreeMap;
 
 pub(super) fn define(table: &mut Table) {
     let lists_by_key = map(list(Type::String));
+    let mapping = || MOVED.collection(Collection::Mapping);
 
     table.add("keys", &[MOVED.unknowns(Unknowns::Any)], Dynamic, keys);
     table
-        .add("values", &[MOVED], Dynamic, values)
+        .add("values", &[mapping()], Dynamic, values)
         .inferred(values_type);
     table
         .add(
@@ -29,7 +30,7 @@ pub(super) fn define(table: &mut Table) {
         .optional(AS_IT_IS, 1);
     table
         .add("merge", &[], Dynamic, merge)
-        .variadic(MOVED.nullable())
+        .variadic(mapping().nullable())
         .inferred(shared_type);
     table.add(
         "transpose",
@@ -40,7 +41,10 @@ pub(super) fn define(table: &mut Table) {
     table
         .add(
             "zipmap",
-            &[Parameter::list(Type::String), MOVED],
+            &[
+                Parameter::list(Type::String),
+                MOVED.collection(Collection::Ordered),
+            ],
             Dynamic,
             zip,
         )

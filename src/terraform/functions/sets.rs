@@ -1,6 +1,6 @@
 //! The functions on sets.
 
-use super::{Call, MOVED, Parameter, Table, Unknowns};
+use super::{Call, Collection, MOVED, Parameter, Table, Unknowns};
 use crate::convert::{common_type, convert};
 use crate::error::Result;
 use crate::limits::{check_bytes, check_elements};
@@ -28,9 +28,10 @@ pub(super) fn define(table: &mut Table) {
             filtered(call, false)
         })
         .inferred(set_type);
+    let factor = || MOVED.collection(Collection::Sequence);
     table
-        .add("setproduct", &[MOVED, MOVED], Dynamic, product)
-        .variadic(MOVED)
+        .add("setproduct", &[factor(), factor()], Dynamic, product)
+        .variadic(factor())
         .inferred(|call| product_type(call).ok());
 }
 

@@ -7,6 +7,7 @@ use crate::module::files;
 use crate::module::statement::{Segment, constant_target};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
+use pravo_hcl::{Expr, Kind};
 use pravo_model::Mode;
 use pravo_model::file_path::clean;
 use std::collections::{BTreeMap, BTreeSet};
@@ -80,7 +81,9 @@ impl Override {
         ] {
             for mut block in body.take_blocks(name, 0)? {
                 let written = block.require("target")?;
-                let target = constant_target(&written)?;
+                let unquoted = written.unquoted()?;
+                let target =
+                    constant_target(&unquoted.part(&without_wildcards(&unquoted.expr, None)))?;
 
                 let wanted = match target.last() {
                     Some(last) if last.is_module() => "override_module",
@@ -125,6 +128,24 @@ impl Written {
         block.body.finish()?;
         Ok(written)
     }
+}
+
+/// Returns an address without each `[*]`. A step without a key names all instances anyway.
+/// `element` is the address before the nearest such wildcard.
+fn without_wildcards(address: &Expr, element: Option<&Expr>) -> Expr {
+    let kind = match &*address.kind {
+        Kind::Splat(block, rest) => {
+            return without_wildcards(rest, Some(&without_wildcards(block, element)));
+        }
+        Kind::Element => return element.unwrap_or(address).clone(),
+        Kind::Get(base, name) => Kind::Get(without_wildcards(base, element), name.clone()),
+        Kind::Index(base, key) => Kind::Index(without_wildcards(base, element), key.clone()),
+        _ => return address.clone(),
+    };
+
+    let mut plain = address.clone();
+    plain.kind = kind.into();
+    plain
 }
 
 fn take_timing(body: &mut Body) -> Result<Option<bool>> {

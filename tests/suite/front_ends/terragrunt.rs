@@ -1,6 +1,9 @@
 //! The real Terragrunt drives pravo through a link named `tofu`.
 
+use crate::support::estate::Judged;
+use crate::support::folder::with_tfstate_in;
 use crate::support::world::{PRAVO, World, has, text, wait_until};
+use pravo_test_bucket::Server;
 use std::fs::File;
 use std::process::Child;
 
@@ -247,4 +250,23 @@ fn advice_in_the_cache_of_a_unit_works_in_the_order_that_terragrunt_gives_its_wo
     );
     run(0, "state -prefer=pravo import-tfstate");
     run(0, "destroy -auto-approve");
+}
+
+#[test]
+fn a_unit_in_a_bucket_has_to_publish_unless_terragrunt_asks_for_its_outputs() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    estate.world.write("terragrunt.hcl", "");
+    estate.world.write("pravo.hcl", "publish_tfstate = false");
+
+    let off = "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
+    has(
+        &estate.ends(1, "apply -auto-approve"),
+        &format!("set {off}=true"),
+    );
+    let mut apply = estate.command(&["apply", "-auto-approve"]);
+    assert!(apply.env(off, "true").judged(&estate).status.success());
+
+    estate.world.write("pravo.hcl", "publish_tfstate = true");
+    estate.ends(0, "apply -auto-approve");
 }

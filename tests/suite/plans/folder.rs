@@ -336,3 +336,27 @@ fn a_round_does_not_destroy_what_a_protected_resource_uses() {
     );
     assert_eq!(estate.deeds(), [""; 0]);
 }
+
+#[test]
+fn an_edit_that_would_replace_a_protected_resource_is_no_drift() {
+    let text = |note: &str| {
+        format!(
+            r#"
+resource "test_thing" "release" {{
+  name = "release"
+  note = "{note}"
+}}
+resource "test_thing" "db" {{
+  name = "db"
+  lifecycle {{
+    prevent_destroy      = true
+    replace_triggered_by = [test_thing.release]
+  }}
+}}"#
+        )
+    };
+    let estate = applied_folder(&text("one"));
+    write(&estate, &text("two"));
+    has(&estate.ends(1, "plan"), "would be replaced");
+    has(&estate.ends(0, "drift"), "No drift");
+}

@@ -238,3 +238,31 @@ fn the_credentials_of_a_provider_wait_only_for_what_does_not_exist() {
     estate.ends(0, "apply -auto-approve -replace base");
     assert!(estate.record("a").is_none());
 }
+
+#[test]
+fn the_senders_of_one_value_are_applied_in_the_same_part_of_a_plan() {
+    let sender = |name: &str| {
+        format!("{name}: $test.#Resource.test_thing & {{name: \"{name}\", secret: pass.answer}}\n")
+    };
+    let other = "c: $test.#Resource.test_thing & {name: \"c\"}";
+    let estate = Estate::new(
+        "6",
+        &format!(
+            "pass: $test.#Ephemeral.test_lookup & {{name: \"p\"}}\n{}{}{other}",
+            sender("a"),
+            sender("b")
+        ),
+    );
+    estate.ok(&["plan", "-out", "p"]);
+    estate.forget();
+
+    assert!(
+        estate
+            .ends(1, "apply -only a p")
+            .contains("it also needs b")
+    );
+    estate.ends(0, "apply -only a,b p");
+    let mut deeds = estate.deeds();
+    deeds.sort();
+    assert_eq!(deeds, ["create a", "create b"]);
+}

@@ -260,6 +260,10 @@ fn a_rule_that_can_never_work_is_an_error_of_the_specification() {
             "p.rule: summary.destory: no plan has this field (did you mean destroy?)",
         ),
         (
+            policy("_most: 0, sumary: destroy: <=_most"),
+            "p.rule: sumary: no plan has this field (did you mean summary?)",
+        ),
+        (
             policy("changes: [...#C]") + "#C: {action: !=verb, ...}; verb: \"destroy\"",
             "changes[].action: it is never \"destroy\"",
         ),

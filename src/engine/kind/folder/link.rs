@@ -41,7 +41,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::{StateAccess, StateStatus};
 use crate::tfstate::TfstateStatus;
-use compare::{compare, needs_file};
+use compare::{compare, is_obsolete, needs_file};
 use pravo_model::meta::TfstateSync;
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
@@ -256,6 +256,9 @@ impl TfstateLink {
             match compare(&folder, place, &before)? {
                 TfstateStatus::Known => return Ok(false),
                 TfstateStatus::Missing => return Ok(needs_file(self.publishing, place, &before)),
+                TfstateStatus::New(file) if is_obsolete(self.publishing, &file, &before) => {
+                    return Ok(false);
+                }
                 TfstateStatus::New(_) => {}
             }
 

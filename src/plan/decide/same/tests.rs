@@ -1,3 +1,5 @@
+//! The evidence that makes two records the same object, different objects, or unknown.
+
 use super::Sameness::{Different, Same, Unknown};
 use super::{Candidate, DeposedPair, compare};
 use pravo_model::json::from_plain;

@@ -8,13 +8,12 @@ use super::Specification;
 use super::edges::Edges;
 use super::secrets::Scope;
 use crate::cue::discover::KindStruct;
-use crate::cue::graph::Graph;
+use crate::cue::graph::{Graph, References};
 use crate::cue::view::{Path, View};
 use crate::{OpenContainer, SpecErrors, Undecided};
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::validate::Config;
-use pravo_cue::eval::vertex::VId;
 use pravo_model::Address;
 use std::collections::BTreeSet;
 
@@ -40,11 +39,12 @@ impl Constraints {
         let count = found.iter().filter(|it| it.kind.is_node()).count();
 
         let mut constraints = Self::default();
-        for path in open.iter().chain(&hidden_fields(view, graph)) {
-            let read = graph.sources(path, view).into_iter().map(|hit| hit.node);
+        let open = open.iter().map(|path| (path.clone(), path.clone()));
+        for (path, checked) in open.chain(hidden_fields(view, graph)) {
+            let read = graph.sources(&path, view).into_iter().map(|hit| hit.node);
             let nodes = edges.sorted(read.filter(|number| *number < count));
             if !nodes.is_empty() {
-                constraints.fields.push(path.clone());
+                constraints.fields.push(checked);
                 constraints.nodes.extend(nodes);
             }
         }
@@ -78,16 +78,28 @@ impl Constraints {
     }
 }
 
-/// Returns the outermost hidden fields that lie in no node.
-fn hidden_fields(view: &View, graph: &Graph<Label>) -> Vec<Path> {
+/// Returns the outermost hidden fields, each with the value to check for it. That is the field
+/// itself, or its struct while a condition decides if it exists. Attributes are not searched.
+fn hidden_fields(view: &View, graph: &Graph<Label>) -> Vec<(Path, Path)> {
     let mut found = Vec::new();
     let mut open = vec![(Path::new(), view.root())];
     while let Some((path, value)) = open.pop() {
-        let below = |field: VId| [&path[..], &[view.ev.label(field)]].concat();
-        found.extend(view.hidden_children(value).into_iter().map(below));
+        let below = |label: Label| [&path[..], &[label]].concat();
+        let labels = view.hidden_children(value).into_iter();
+        let labels = labels.map(|it| view.ev.label(it));
+        found.extend(
+            labels
+                .filter(|it| !view.builds(it))
+                .map(|it| (below(it), below(it))),
+        );
 
-        let fields = view.searched(value).into_iter().map(|it| (below(it), it));
-        open.extend(fields.filter(|(path, _)| !graph.is_in_node(path)));
+        let to_come = view.ev.hidden_fields_to_come(value).into_iter();
+        found.extend(to_come.map(|label| (below(label), path.clone())));
+
+        if !graph.is_in_node(&path) {
+            let fields = view.searched(value).into_iter();
+            open.extend(fields.map(|it| (below(view.ev.label(it)), it)));
+        }
     }
     found
 }

@@ -5,7 +5,7 @@ use super::mask::PRINTED_MASK;
 use super::secrets::Scope;
 use crate::SpecErrors;
 use crate::cue::explain::{EVALUATING, Invocation, evaluating};
-use crate::cue::view::Shape;
+use crate::cue::view::{EXPRESSION, Shape};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
@@ -54,24 +54,37 @@ impl Specification {
         }
         let mut texts = Vec::new();
         for text in expressions {
-            let v = shown.vertex(&mut self.view.ev, text)?;
-            self.refuse_incomplete(v)?;
-
-            let value = Val::bare(Data::Vertex(v));
-            let value = if showing.json || self.is_selected(v) {
-                self.for_show(value, false, showing)
-            } else if self.is_exposed(Scope::Data) {
-                self.evaluate_masked(&shown, text)?
-            } else {
-                value
-            };
-            texts.push(shown.value(&mut self.view.ev, value)?);
+            let printed = self.show_expression(&shown, text);
+            texts.push(printed.map_err(|errors| self.mask_errors_of_expression(errors))?);
         }
         Ok(texts)
     }
 
+    fn show_expression(&mut self, shown: &Shown, text: &str) -> Result<String, SpecErrors> {
+        let v = shown.vertex(&mut self.view.ev, text)?;
+        self.refuse_incomplete(v)?;
+
+        let value = Val::bare(Data::Vertex(v));
+        if shown.showing.json || self.is_selected(v) {
+            let value = self.for_show(value, false, shown.showing);
+            return shown.value(&mut self.view.ev, value);
+        }
+        if !self.is_exposed(Scope::Data) {
+            return shown.value(&mut self.view.ev, value);
+        }
+
+        // Only regular fields are compared with the shadow, so no others are printed.
+        let regular = Shown {
+            showing: Showing::default(),
+            invocation: shown.invocation.clone(),
+            package: shown.package,
+        };
+        let value = self.evaluate_masked(&regular, text)?;
+        regular.value(&mut self.view.ev, value)
+    }
+
     /// Fails if a value can't be made, as for a misspelt field, unless it only waits for an apply.
-    fn refuse_incomplete(&mut self, v: VId) -> Result<(), SpecErrors> {
+    pub(super) fn refuse_incomplete(&mut self, v: VId) -> Result<(), SpecErrors> {
         let is_error = matches!(self.view.ev.base(self.view.ev.deref(v)).data, Data::Err(_));
         if !is_error || self.view.ev.unknown_value(v, None).is_some() {
             return Ok(());
@@ -110,7 +123,7 @@ impl Shown {
 
     pub(super) fn vertex(&self, ev: &mut Evaluator, text: &str) -> Result<VId, SpecErrors> {
         let too_large = |_| SpecErrors::one("the expression is too large");
-        let file = ev.sources.add("--expression", text).map_err(too_large)?;
+        let file = ev.sources.add(EXPRESSION, text).map_err(too_large)?;
         let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
         let tree = Arc::new(sound(ev, parsed, &self.invocation)?);
         let v = ev.eval_in(self.package, tree).map_err(|messages| {

@@ -102,6 +102,16 @@ impl Evaluator {
         self.refresher().seen_at(v, found)
     }
 
+    /// Returns the hidden fields that an undecided comprehension may add to a struct.
+    pub fn hidden_fields_to_come(&self, v: VId) -> Vec<Label> {
+        let pending = self.view().pending_writes(self.deref(v));
+        let writes = pending.filter_map(|write| self.shapes.get(write.writes));
+        let labels = writes.flat_map(|it| it.fields.iter().map(|(label, _)| *label));
+        labels
+            .filter(|it| it.is_hidden() && !it.is_definition())
+            .collect()
+    }
+
     /// Returns the regular fields that may still be added to a struct.
     pub fn fields_to_come(&mut self, v: VId, own: Option<AddressId>) -> FieldsToCome {
         let mut to_come = FieldsToCome::default();

@@ -210,6 +210,16 @@ pub(crate) fn needs_file(publishing: Publishing, place: &Tfstate, sync: &Tfstate
     sync.expects_file() && (is_written || is_on_server)
 }
 
+/// Returns true if a file is one that pravo has overwritten, in a root that no longer publishes. A
+/// job may restore such a file with each checkout.
+pub(super) fn is_obsolete(
+    publishing: Publishing,
+    file: &TfstateContents,
+    sync: &TfstateSync,
+) -> bool {
+    publishing == Publishing::Off && sync.has_replaced(&file.version.sha256)
+}
+
 /// Returns a line for each resource that an import of a file would lose or bring back.
 pub(super) fn losses(
     context: &Context,

@@ -20,9 +20,9 @@
 //! - A state belongs to one workspace of one backend.
 
 use super::compare::{
-    EarlyComparison, TfstateStatus, add_differences, compare, conflict, losses, needs_file,
+    EarlyComparison, TfstateStatus, add_differences, compare, conflict, is_obsolete, losses,
+    needs_file,
 };
-use super::decide::Publishing;
 use super::digest::DigestItem;
 use super::take_over::{empty_file, last_version, name_of, sync_of};
 use crate::backend::lock::refuse_if_locked;
@@ -125,8 +125,7 @@ impl Folder<'_> {
             let last = last_version(state);
             let is_older =
                 file.version.lineage == last.lineage && file.version.serial < last.serial;
-            let publishes = self.publishing_so_far(backend, state) != Publishing::Off;
-            if is_older && !publishes && sync.has_replaced(&file.version.sha256) {
+            if is_older && is_obsolete(self.publishing_so_far(backend, state), &file, sync) {
                 return Ok(StateStatus::Current);
             }
             if !is_missing && !is_older {

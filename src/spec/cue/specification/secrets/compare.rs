@@ -391,7 +391,7 @@ impl Walk<'_, '_> {
 
 /// Returns the unknown that a value is as a whole. The fields of a struct can be known although one
 /// of its clauses is not.
-fn unknown_of(view: &mut View, v: VId, own: Option<AddressId>) -> Option<ErrId> {
+pub(super) fn unknown_of(view: &mut View, v: VId, own: Option<AddressId>) -> Option<ErrId> {
     let stored = view.ev.stored_unknown(v).filter(|_| !view.is_partial(v));
     view.ev.unknown_value(v, own).or(stored)
 }

@@ -32,6 +32,16 @@ impl Specification {
         self.view.mask_values(errors, &keys)
     }
 
+    /// Masks the errors of a typed expression, which may have computed anything from a secret.
+    pub(in super::super) fn mask_errors_of_expression(&mut self, errors: SpecErrors) -> SpecErrors {
+        if self.is_exposed(Scope::Data) {
+            let keys = Vec::from_iter(labels_below(&errors.0, 0));
+            self.view.mask_values(errors, &keys)
+        } else {
+            errors
+        }
+    }
+
     /// Evaluates the whole package if it has secrets.
     ///
     /// # Errors

@@ -1,17 +1,27 @@
 //! Hides the secrets in the value of an expression that is typed into `eval` or the console.
 //!
 //! Such a value stands at no path, so nothing marks its parts. The shadow evaluates the same
-//! expression without the secrets, and a part is shown only if it prints alike in both.
+//! expression without the secrets, and a part is shown only if the shadow has it too.
 
 use super::super::mask::MASK;
 use super::super::show::Shown;
-use super::compare::{Comparison, member};
+use super::compare::{Comparison, member, unknown_of};
 use super::{Secrecy, Specification};
 use crate::SpecErrors;
-use crate::cue::view::Path;
+use crate::cue::view::{Path, Shape};
 use pravo_cue::eval::altered::Instead;
+use pravo_cue::eval::kind::Kind;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
+
+/// Says why a part of a value is not printed as it is.
+#[derive(Clone, Copy)]
+enum Withheld {
+    /// It is made from a secret.
+    Secret,
+    /// It is not concrete, and its text would have the values that it refers to.
+    Undecided,
+}
 
 impl Specification {
     /// Returns the value of an expression, with a mask for each part that is made from a secret.
@@ -27,57 +37,62 @@ impl Specification {
             // Whatever fails only in the shadow has met a secret.
             let shadow = sides.shadow.evaluate();
             let shadow = shadow.and_then(|()| shown.vertex(&mut sides.shadow.ev, text));
-
-            let mut secret = Vec::new();
-            sides.find_differences(shown, real, shadow.ok(), Path::new(), &mut secret);
+            let withheld = sides.withheld_parts(shown, real, shadow.ok())?;
 
             let ev = &mut sides.spec.view.ev;
             let mask = ev.new_string(MASK);
-            if secret.iter().any(Vec::is_empty) {
-                return Ok(mask);
+            let mut parts = Vec::new();
+            for (path, why) in withheld {
+                let instead = match why {
+                    Withheld::Secret => mask,
+                    Withheld::Undecided => Val::bare(Data::Kind(Kind::TOP)),
+                };
+                if path.is_empty() {
+                    return Ok(instead);
+                }
+                parts.push((path, Instead::Value(instead)));
             }
-            let parts = Vec::from_iter(secret.into_iter().map(|it| (it, Instead::Value(mask))));
             Ok(Val::bare(Data::Vertex(ev.altered(real, &parts))))
         })
     }
 }
 
 impl Comparison<'_> {
-    /// Adds the path of each part of a value that prints otherwise in the shadow.
-    fn find_differences(
+    /// Returns the parts of a value that the shadow does not prove to be plain.
+    fn withheld_parts(
         &mut self,
         shown: &Shown,
         real: VId,
         shadow: Option<VId>,
-        path: Path,
-        found: &mut Vec<Path>,
-    ) {
+    ) -> Result<Vec<(Path, Withheld)>, SpecErrors> {
         let Some(shadow) = shadow else {
-            return found.push(path);
+            return Ok(vec![(Path::new(), Withheld::Secret)]);
         };
-        let own_text = shown.value(&mut self.spec.view.ev, Val::bare(Data::Vertex(real)));
-        let other_text = shown.value(&mut self.shadow.ev, Val::bare(Data::Vertex(shadow)));
-        if matches!((own_text, other_text), (Ok(own), Ok(other)) if own == other) {
-            return;
-        }
 
-        // With all that `-all` prints, the difference may lie outside of the fields.
-        match self.paired_fields(real, shadow) {
-            Some(fields) if !shown.showing.all => {
-                for (real, shadow) in fields {
-                    let path = [&path[..], &[self.spec.view.ev.label(real)]].concat();
-                    self.find_differences(shown, real, Some(shadow), path, found);
-                }
+        let mut found = Vec::new();
+        let mut open = vec![(Path::new(), real, shadow)];
+        while let Some((path, real, shadow)) = open.pop() {
+            let Some(fields) = self.paired_fields(real, shadow) else {
+                found.extend(self.withhold(shown, real, shadow)?.map(|why| (path, why)));
+                continue;
+            };
+            for (real, shadow) in fields {
+                let label = self.spec.view.ev.label(real);
+                open.push(([&path[..], &[label]].concat(), real, shadow));
             }
-            _ => found.push(path),
         }
+        Ok(found)
     }
 
-    /// Returns the fields or elements of a value with those of its shadow, unless a secret decides
-    /// which there are.
+    /// Returns the fields or elements of a value with those of its shadow, if it is certain which
+    /// there are without any secret.
     fn paired_fields(&mut self, real: VId, shadow: VId) -> Option<Vec<(VId, VId)>> {
         let view = &self.spec.view;
-        let (real, shadow) = (view.composite(real)?, self.shadow.composite(shadow)?);
+        let ((Shape::Struct(real), Shape::Struct(shadow))
+        | (Shape::List(real), Shape::List(shadow))) = (view.shape(real), self.shadow.shape(shadow))
+        else {
+            return None;
+        };
 
         let fields = view.children(real);
         if fields.len() != self.shadow.children(shadow).len() {
@@ -88,5 +103,36 @@ impl Comparison<'_> {
             Some((field, member(self.shadow, shadow, label)?))
         };
         fields.into_iter().map(pair).collect()
+    }
+
+    /// Decides on a value that is shown or withheld as a whole. A mistake in it is an error.
+    fn withhold(
+        &mut self,
+        shown: &Shown,
+        real: VId,
+        shadow: VId,
+    ) -> Result<Option<Withheld>, SpecErrors> {
+        self.spec.refuse_incomplete(real)?;
+
+        let unknown = unknown_of(self.shadow, shadow, None);
+        let shape = self.spec.view.shape(real);
+        if !self.sources(unknown).is_empty() || shape != self.shadow.shape(shadow) {
+            return Ok(Some(Withheld::Secret));
+        }
+
+        Ok(match shape {
+            Shape::Struct(_) | Shape::List(_) | Shape::Error(_) => Some(Withheld::Secret),
+            Shape::Open if !self.is_plain_constraint(shown, real) => Some(Withheld::Undecided),
+            _ => None,
+        })
+    }
+
+    /// Returns true for a constraint on a scalar, such as `int & >0`, which refers to nothing.
+    fn is_plain_constraint(&mut self, shown: &Shown, real: VId) -> bool {
+        let ev = &mut self.spec.view.ev;
+        let is_evaluated = !matches!(ev.base(ev.deref(real)).data, Data::Err(_));
+        let text = shown.value(ev, Val::bare(Data::Vertex(real)));
+        let has_fields = self.spec.view.composite(real).is_some();
+        is_evaluated && !has_fields && text.is_ok_and(|it| !it.contains(['{', '[']))
     }
 }
