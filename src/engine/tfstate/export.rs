@@ -42,7 +42,8 @@ pub(crate) struct Export {
 /// own.
 ///
 /// # Errors
-/// Returns a sentence if the instances of one block belong to different provider configurations.
+/// Returns a sentence if the instances of one block belong to different provider configurations,
+/// and no block of a folder says which counts.
 pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
@@ -80,11 +81,14 @@ pub(crate) fn export(
         blocks.entry(block).or_default().push((&name.key, record));
     }
     for (block, instances) in &blocks {
-        check_one_provider(
-            block,
-            instances.iter().map(|(_, it)| (*it, provider(it))),
-            command_hints,
-        )?;
+        let providers = instances.iter().map(|(_, it)| (*it, provider(it)));
+        // In a folder the block names the provider of all its instances, also before each of them
+        // is applied with it.
+        let follows_block =
+            tfstate_extras.is_terraform && providers.clone().all(|(_, it)| it.each.is_none());
+        if !follows_block {
+            check_one_provider(block, providers, command_hints)?;
+        }
     }
 
     let graph = BlockGraph::of(records, &names, tfstate_extras.is_terraform);
@@ -103,7 +107,8 @@ pub(crate) fn export(
             }
             objects
         });
-        let shared = provider(instances[0].1);
+        let newest = instances.iter().max_by_key(|(_, it)| it.applied_at);
+        let shared = provider(newest.unwrap_or(&instances[0]).1);
         let mut resource = json!({
             "module": block.module(),
             "mode": block.mode.as_str(),

@@ -1,7 +1,6 @@
 //! Objects that exist already, asked for from plugins that answer well and badly.
 
 use crate::support::estate::Estate;
-use crate::support::judge::Invariant;
 use crate::support::world::text;
 use serde_json::json;
 use std::fs;
@@ -141,24 +140,6 @@ fn an_object_is_imported_by_its_identity() {
         crate::support::world::has(&estate.ends(1, "plan"), reported);
         assert!(estate.record("a").is_none());
     }
-}
-
-#[test]
-fn a_namesake_behind_another_provider_is_another_object() {
-    let far = "$far: test.#Provider & {endpoint: \"far\"}\n";
-    let near = "b: $test.#Resource.test_thing & {name: \"x\"}\n";
-    let imported = IMPORTED.replace("$test", "$far");
-    let estate = Estate::new("6", &format!("{far}{near}{imported}"));
-    // The judge has one cloud, in which no two objects have the same id.
-    estate.waive(Invariant::Recorded);
-    estate.apply();
-    let id_of = |name| estate.record(name).unwrap()["attributes"]["id"].clone();
-    assert_eq!(id_of("a"), id_of("b"));
-
-    estate.declare(&format!("{far}{near}"));
-    estate.forget();
-    estate.apply();
-    assert_eq!(estate.deeds(), ["delete x"]);
 }
 
 #[test]

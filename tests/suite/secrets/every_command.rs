@@ -95,7 +95,7 @@ all: pravo.#Output & {value: [test_thing.given.note, test_thing.user.tags], sens
 /// flag that changes the root, and `ID` for the newest stored plan.
 const LINES: &[(&str, i32, i32)] = &[
     ("init", 0, 0),
-    ("get", 0, 0),
+    ("get", 1, 0),
     ("validate", 0, 0),
     ("plan", 0, 0),
     ("apply -auto-approve", 0, 0),
@@ -107,7 +107,7 @@ const LINES: &[(&str, i32, i32)] = &[
     ("plan show EDIT ID", 0, 0),
     ("plan approve ID", 1, 1),
     ("why EDIT", 0, 0),
-    ("show", 0, 0),
+    ("show", 1, 0),
     ("show p", 0, 0),
     ("view p", 0, 0),
     ("mcp -allow-apply EDIT", 0, 0),
@@ -115,20 +115,20 @@ const LINES: &[(&str, i32, i32)] = &[
     ("plan gc", 0, 0),
     ("apply -auto-approve -json", 0, 0),
     ("drift", 0, 0),
-    ("refresh", 0, 0),
+    ("refresh", 1, 0),
     ("output", 0, 0),
-    ("eval", 0, 0),
-    ("eval -e test_thing", 0, 0),
-    ("eval -e test_thing.given.nope", 0, 0),
-    ("console", 0, 0),
+    ("eval", 0, 1),
+    ("eval -e test_thing", 0, 1),
+    ("eval -e test_thing.given.nope", 6, 1),
+    ("console", 6, 6),
     ("test", 0, 0),
-    ("fmt -diff -check", 0, 0),
+    ("fmt -diff -check", 3, 0),
     ("schema test_thing", 0, 0),
-    ("graph", 0, 0),
-    ("providers", 0, 0),
-    ("providers schema -json", 0, 0),
-    ("providers lock", 0, 0),
-    ("metadata functions -json", 0, 0),
+    ("graph", 1, 0),
+    ("providers", 1, 0),
+    ("providers schema -json", 1, 0),
+    ("providers lock", 1, 1),
+    ("metadata functions -json", 1, 0),
     ("policy list", 0, 0),
     ("state list", 0, 0),
     ("state show test_thing.given", 0, 0),
@@ -143,39 +143,39 @@ const LINES: &[(&str, i32, i32)] = &[
     ("state check-store", 0, 0),
     ("state locks", 0, 0),
     ("state unlock -stale", 0, 0),
-    ("force-unlock -force none", 0, 0),
+    ("force-unlock -force none", 1, 1),
     ("state export-tfstate exported", 0, 0),
     ("state import-tfstate exported -dry-run", 0, 0),
     ("state recover exported", 1, 1),
     ("state pull copy", 0, 0),
     ("state push copy", 0, 0),
-    ("adopt -dry-run -state exported", 0, 0),
+    ("adopt -dry-run -state exported", 6, 0),
     (
         "state replace-provider -auto-approve acme/other acme/test",
-        0,
-        0,
+        1,
+        1,
     ),
-    ("taint test_thing.given", 0, 0),
+    ("taint test_thing.given", 1, 0),
     ("plan", 0, 0),
-    ("untaint test_thing.given", 0, 0),
+    ("untaint test_thing.given", 1, 0),
     ("state mv test_thing.user test_thing.other", 0, 0),
     ("state rm -auto-approve test_thing.other", 0, 0),
     ("import test_thing.user user", 0, 0),
-    ("workspace new other", 0, 0),
-    ("workspace list", 0, 0),
-    ("workspace show", 0, 0),
-    ("workspace select default", 0, 0),
-    ("workspace delete other", 0, 0),
+    ("workspace new other", 1, 0),
+    ("workspace list", 1, 0),
+    ("workspace show", 1, 0),
+    ("workspace select default", 1, 0),
+    ("workspace delete other", 1, 0),
     ("id new -name ada", 0, 0),
     ("id show", 0, 0),
     (SEAL, 0, 0),
     ("protect show", 0, 0),
     ("protect rekey --yes", 0, 0),
     ("protect off --yes", 0, 0),
-    ("cue vet", 0, 0),
+    ("cue vet", 1, 1),
     ("completions bash", 0, 0),
     ("version", 0, 0),
-    ("plugin serve random", 0, 0),
+    ("plugin serve random", 1, 1),
     ("destroy -auto-approve", 0, 0),
 ];
 
@@ -243,6 +243,10 @@ impl Planted {
             let key = text(&output.stdout).lines().last().unwrap().to_owned();
             self.estate.world.write(READERS, key + " role:admin\n");
         }
+        if line.starts_with("protect off") {
+            std::fs::remove_file(self.estate.world.dir.join(READERS)).unwrap();
+        }
+
         let printed = text(&output.stdout) + &text(&output.stderr);
         (output.status.code().unwrap(), printed)
     }
@@ -252,17 +256,7 @@ impl Planted {
             let (code, printed) = self.run(line);
             let is_leak = |it: &&str| it.to_lowercase().contains("hush") || it.contains("aHVzaC1");
             assert_eq!(printed.lines().find(is_leak), None, "pravo {line}");
-            if code != code_of(row) {
-                eprintln!(
-                    "CODE {line}: {code}: {}",
-                    printed
-                        .lines()
-                        .filter(|it| !it.contains("DEBUG"))
-                        .take(4)
-                        .collect::<Vec<_>>()
-                        .join("|")
-                );
-            }
+            assert_eq!(code, code_of(row), "pravo {line}\n{printed}");
 
             // The secrets are really there.
             if *line == "state export-tfstate exported" {

@@ -27,12 +27,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         fits: |run| run.is_partial() && run.options().is_destroy(),
     },
     Exclusion {
-        name: "target-gives-one-block-two-providers",
-        invariant: Invariant::NotRefused,
-        what: "state file is not up to date",
-        fits: |run| run.is_partial() && run.says("can have only one provider"),
-    },
-    Exclusion {
         name: "branch-replaces-a-tainted-object-only-in-its-second-plan",
         invariant: Invariant::Complete,
         what: "the same command has work left",
