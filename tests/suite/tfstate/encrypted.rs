@@ -223,3 +223,33 @@ method "aes_gcm" "main" { keys = key_provider.aws_kms.main }"#;
     kms.store().pages.insert("/", (400, denied.to_string()));
     has(&folder.ends(1, "pravo plan"), "pravo needs kms:Decrypt");
 }
+
+#[test]
+#[ignore = "needs tofu"]
+fn a_file_that_is_encrypted_with_opentofu_moves_once_it_is_sealed_as_advised() {
+    let folder = Folder::new();
+    let key = passphrase("main", "var.passphrase");
+    folder.encrypt("net", &[&key, &state("aes_gcm.main", None)]);
+    folder.ends(0, "tofu apply -auto-approve");
+    folder.ends(0, "pravo init");
+
+    let backend = "terraform {\nbackend \"local\" { path = \"../moved.tfstate\" }\n}";
+    folder.world.write("net/backend.tf", backend);
+    has(
+        &folder.ends(1, "pravo init -migrate-state"),
+        "has no sealed state yet",
+    );
+
+    folder.world.write("net/backend.tf", "");
+    let identity = folder.world.ok(&["id", "new", "--name", "ada"]);
+    folder.world.write(
+        "net/.pravo/access/readers.txt",
+        identity.lines().last().unwrap(),
+    );
+    folder.ends(0, "pravo protect init --encrypt --yes --allow-local");
+    folder.ends(0, "pravo apply -auto-approve");
+
+    folder.world.write("net/backend.tf", backend);
+    folder.ends(0, "pravo init -migrate-state");
+    folder.ends(0, "pravo plan -detailed-exitcode");
+}
