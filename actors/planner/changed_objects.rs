@@ -3,6 +3,7 @@
 //! Otherwise an output would keep naming an object that is gone.
 
 use super::context::RunContext;
+use super::results::PlanResults;
 use crate::evaluator::rounds::Describe;
 use crate::evaluator::state::ConfigMatch;
 use crate::graph::ResourceGraph;
@@ -93,6 +94,46 @@ impl<'a> ChangedObjects<'a> {
         output.loops.iter().any(|it| self.shrunk_names.contains(it))
             || inputs.any(|it| self.is_lost.get(it) == Some(&true) || is_in_shrunk_loop(it))
     }
+}
+
+/// The loops whose keys are edited, in a plan that leaves that edit out.
+pub(super) struct UnappliedLoops {
+    /// By the name of each loop, the instances that the text gives it.
+    instances: HashMap<String, Vec<Address>>,
+}
+
+impl UnappliedLoops {
+    pub(super) fn of(graph: &ResourceGraph, results: &PlanResults) -> Self {
+        let is_managed = |index: usize| graph.nodes[index].decl.mode == Mode::Managed;
+        let comes_or_goes = |it: &&Address| match (graph.index(it), results.records.get(it)) {
+            (Some(index), None) => is_managed(index) && has_key(graph, it),
+            (None, Some(record)) => record.mode == Mode::Managed,
+            _ => false,
+        };
+        let edited = results.left_out.iter().filter(comes_or_goes);
+        let names = edited.filter_map(|it| loop_around(graph, it));
+        let mut instances = HashMap::<_, Vec<_>>::from_iter(names.map(|it| (it, Vec::new())));
+
+        for node in graph.nodes.iter().filter(|_| !results.left_out.is_empty()) {
+            let name = loop_around(graph, &node.decl.address);
+            if let Some(all) = name.and_then(|it| instances.get_mut(&it)) {
+                all.push(node.decl.address.clone());
+            }
+        }
+        Self { instances }
+    }
+
+    /// Returns true if an output reads the whole of such a loop, and so would show its new keys.
+    pub(super) fn are_shown_by(&self, output: &OutputDecl) -> bool {
+        let is_read = |it: &Address| output.dependencies.binary_search(it).is_ok();
+        let mut loops = output.loops.iter().filter_map(|it| self.instances.get(it));
+        loops.any(|instances| instances.iter().all(is_read))
+    }
+}
+
+fn has_key(graph: &ResourceGraph, address: &Address) -> bool {
+    let instance = graph.spelling.instance(address);
+    instance.is_some_and(|it| it.key.is_some())
 }
 
 /// Returns true if no output that depends on a node may be written while that has no object. In

@@ -116,6 +116,21 @@ impl NodeSecrets {
         copies
     }
 
+    /// Adds the values that an old object has where a node now gets a secret, and that no mark
+    /// hides yet. The elements of a list may have moved, so all of its old ones count.
+    pub(crate) fn add_newly_hidden(&mut self, node: &Self, old: &Data, marked: &PathSet) {
+        for path in node.paths.iter().filter(|it| !marked.covers(it)) {
+            let steps = path
+                .0
+                .iter()
+                .take_while(|it| !matches!(it, PathStep::Index(_)));
+            let value = value_at(old, &AttributePath(steps.cloned().collect()));
+            let values = value.into_iter().flat_map(scalars);
+            self.secrets
+                .extend(values.filter(|it| !node.plain.contains(it)));
+        }
+    }
+
     /// Returns true if a part that is made from a secret has a value that the record does not mark.
     pub(crate) fn has_unmarked_part(&self, record: &Record, object: &Data) -> bool {
         let marked = PathSet::from_iter(recorded_paths(record).iter().map(in_first_elements));

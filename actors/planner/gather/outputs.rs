@@ -6,7 +6,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::upgrade::upgrade_records;
 use crate::options::Options;
-use crate::planner::changed_objects::{ChangedObjects, must_exist};
+use crate::planner::changed_objects::{ChangedObjects, UnappliedLoops, must_exist};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::recorded_outputs::recorded_outputs;
@@ -128,6 +128,7 @@ async fn compare(
 
     let is_targeted = is_partial && !matches!(options.selection, Selection::All);
     let changed = is_partial.then(|| changed_objects(context, results));
+    let unapplied = UnappliedLoops::of(graph, results);
     let mut selected = BTreeMap::new();
     for (index, output) in graph.outputs.iter().enumerate() {
         let is_selected = match (branch, &changed) {
@@ -135,7 +136,7 @@ async fn compare(
                 is_of_branch(output, branch, changed, context, results, options)
             }
             (None, Some(changed)) if is_targeted => {
-                is_of_selection(output, changed, graph, results).await?
+                is_of_selection(output, changed, &unapplied, graph, results).await?
             }
             _ => !reads_left_out(output, results),
         };
@@ -317,9 +318,13 @@ fn lacks_values(output: &OutputDecl, context: &RunContext, results: &PlanResults
 async fn is_of_selection(
     output: &OutputDecl,
     changed: &ChangedObjects<'_>,
+    unapplied: &UnappliedLoops,
     graph: &ResourceGraph,
     results: &PlanResults,
 ) -> Result<bool, RunError> {
+    if unapplied.are_shown_by(output) && !changed.has_lost_input(output) {
+        return Ok(false);
+    }
     if !output.dependencies.is_empty() && !reads_left_out(output, results) {
         return Ok(true);
     }

@@ -22,7 +22,9 @@ pub(in crate::planner) async fn mark(
     let declared = changes.iter().filter(|change| !change.removed);
     let addresses = declared.map(|change| change.address.clone()).collect();
     context.evaluator.ask(CheckLabels(addresses)).await??;
-    for change in changes {
+
+    let mut newly_hidden = NodeSecrets::default();
+    for change in changes.iter_mut() {
         let asked = FindSecrets(change.address.clone(), change.provider.clone());
         let given = context.evaluator.ask(asked).await?;
         let block = &change.schema;
@@ -46,6 +48,7 @@ pub(in crate::planner) async fn mark(
             && !node.is_empty()
         {
             let marked = PathSet::from_iter(change.extras.sensitive_before.iter().cloned());
+            newly_hidden.add_newly_hidden(node, object, &marked);
             let mut copies = node.copies_in_old(block, object);
             copies.retain(|path| !marked.covers(path));
             if !copies.is_empty() {
@@ -72,5 +75,26 @@ pub(in crate::planner) async fn mark(
             }
         }
     }
+
+    if !newly_hidden.is_empty() {
+        changes
+            .iter_mut()
+            .for_each(|it| hide_old_copies(it, &newly_hidden));
+    }
     Ok(())
+}
+
+/// Marks where an old object repeats a value that this plan makes sensitive in any resource.
+fn hide_old_copies(change: &mut Change, newly_hidden: &NodeSecrets) {
+    let Some(object) = &change.before else {
+        return;
+    };
+    let mut copies = Vec::new();
+    newly_hidden.mark(&NodeSecrets::default(), &change.schema, object, &mut copies);
+
+    let marked = PathSet::from_iter(change.extras.sensitive_before.iter().cloned());
+    copies.retain(|path| !marked.covers(path));
+    if !copies.is_empty() {
+        change.extras.sensitive_before.extend(copies);
+    }
 }

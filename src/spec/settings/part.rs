@@ -60,7 +60,7 @@ impl LoadScope {
         let mut tags = DeclaredTags::default();
         for file in files {
             if file.pieces.iter().any(|p| p.kept) || file.package == package {
-                let text = file.reduced();
+                let text = file.reduced_with_tags(&options.tags);
                 if text.contains(char::REPLACEMENT_CHARACTER) {
                     let problem = format!("{} is not UTF-8", file.name);
                     return Err(SpecErrors::under(LOADING, problem));
@@ -71,9 +71,10 @@ impl LoadScope {
             }
         }
 
-        // The other tags are still passed on, since a package that the part imports may use them.
+        // Another tag may be a condition in a package that only the rest imports.
         let mut options = options.clone();
-        let others = options.tags.iter().filter(|tag| !tags.contains(tag));
+        let is_other = |tag: &&String| !tag.contains('=') && !tags.contains(tag);
+        let others = options.tags.iter().filter(is_other);
         options.optional_tags = others.cloned().collect();
         Ok((disk.with_files(given), options))
     }
@@ -148,6 +149,28 @@ impl File {
             pieces: pieces.collect(),
             text,
         }
+    }
+
+    /// Like [`File::reduced`], with a field for each given tag that only the rest declares. The
+    /// loader then takes that tag exactly if `@if` includes this file.
+    fn reduced_with_tags(&self, given: &[String]) -> String {
+        let mut text = self.reduced();
+        let [whole, part] = [&self.text, &text].map(|code| {
+            let mut tags = DeclaredTags::default();
+            tags.add_file(&without_comments(code));
+            tags
+        });
+
+        for (index, tag) in given.iter().enumerate() {
+            if whole.contains(tag) && !part.contains(tag) {
+                let arguments = match tag.split_once('=') {
+                    Some((name, _)) => name.to_owned(),
+                    None => format!("unreadTag{index},short={tag}"),
+                };
+                text += &format!("\n_unreadTag{index}: _ @tag({arguments})\n");
+            }
+        }
+        text
     }
 
     /// Returns the text without what is not kept, and without imports that nothing needs any more.

@@ -200,7 +200,7 @@ impl<'a> Finder<'a> {
         self.provisioners(index, &bound);
 
         // A data source waits for the changes of each resource that it names itself.
-        if resource.category == Category::Data {
+        if matches!(resource.category, Category::Data | Category::RemoteState) {
             for named in Vec::from_iter(self.uses.iter().map(|it| it.symbol)) {
                 if named.category(&self.program.configuration) == Some(Category::Managed) {
                     self.add(named.module, named.item, Need::Changes);

@@ -106,7 +106,7 @@ impl Evaluator {
     pub fn hidden_fields_to_come(&self, v: VId) -> Vec<Label> {
         let pending = self.view().pending_writes(self.deref(v));
         let writes = pending.filter_map(|write| self.shapes.get(write.writes));
-        let labels = writes.flat_map(|it| it.fields.iter().map(|(label, _)| *label));
+        let labels = writes.flat_map(|it| it.fields.keys().copied());
         labels
             .filter(|it| it.is_hidden() && !it.is_definition())
             .collect()

@@ -112,10 +112,16 @@ impl Folder<'_> {
                 context: self,
                 state: locker.state(),
             };
-            backup.around_import(&records, &file.records, || {
+            let import = || {
                 self.wait(locker.import_tfstate(file.contents(), |_| true))
                     .map(drop)
-            })?;
+            };
+            // An undo would bring back records whose objects are managed at the new place.
+            if starts_empty {
+                import()?;
+            } else {
+                backup.around_import(&records, &file.records, import)?;
+            }
         }
 
         if prefer.is_some() {
