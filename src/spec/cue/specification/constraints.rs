@@ -8,12 +8,14 @@ use super::Specification;
 use super::edges::Edges;
 use super::secrets::Scope;
 use crate::cue::discover::KindStruct;
-use crate::cue::graph::{Graph, References};
+use crate::cue::graph::{Graph, Hit, References};
 use crate::cue::view::{Path, View};
 use crate::{OpenContainer, SpecErrors, Undecided};
 use pravo_cue::eval::error::ErrId;
+use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::vertex::VId;
 use pravo_model::Address;
 use std::collections::BTreeSet;
 
@@ -39,14 +41,26 @@ impl Constraints {
         let count = found.iter().filter(|it| it.kind.is_node()).count();
 
         let mut constraints = Self::default();
-        let open = open.iter().map(|path| (path.clone(), path.clone()));
-        for (path, checked) in open.chain(hidden_fields(view, graph)) {
-            let read = graph.sources(&path, view).into_iter().map(|hit| hit.node);
+        let mut add = |checked: Path, read: Vec<Hit<Label>>| {
+            let read = read.into_iter().map(|hit| hit.node);
             let nodes = edges.sorted(read.filter(|number| *number < count));
             if !nodes.is_empty() {
                 constraints.fields.push(checked);
                 constraints.nodes.extend(nodes);
             }
+        };
+
+        let candidates = Candidates::find(view, graph);
+        let open = open.iter().map(|path| (path.clone(), path.clone()));
+        for (path, checked) in open.chain(candidates.hidden) {
+            add(checked, graph.sources(&path, view));
+        }
+        // If no answer decides its keys, a struct that lacks a required field is a template.
+        for path in candidates.lacking {
+            let keys = view.shape_references(&path);
+            let (mut deciders, _) = graph.lead(keys.clone(), view);
+            deciders.extend(graph.sources_of(keys, view));
+            add(path, deciders);
         }
 
         // A list such as `[if !ok {error("…")}]` is decided only by the apply.
@@ -78,30 +92,53 @@ impl Constraints {
     }
 }
 
-/// Returns the outermost hidden fields, each with the value to check for it. That is the field
-/// itself, or its struct while a condition decides if it exists. Attributes are not searched.
-fn hidden_fields(view: &View, graph: &Graph<Label>) -> Vec<(Path, Path)> {
-    let mut found = Vec::new();
-    let mut open = vec![(Path::new(), view.root())];
-    while let Some((path, value)) = open.pop() {
-        let below = |label: Label| [&path[..], &[label]].concat();
-        let labels = view.hidden_children(value).into_iter();
-        let labels = labels.map(|it| view.ev.label(it));
-        found.extend(
-            labels
-                .filter(|it| !view.builds(it))
-                .map(|it| (below(it), below(it))),
-        );
+/// The places that may hold a constraint although their values are not open.
+#[derive(Default)]
+struct Candidates {
+    /// The outermost hidden fields, each with the value to check for it. That is the field itself,
+    /// or its struct while a condition decides if it exists.
+    hidden: Vec<(Path, Path)>,
+    /// The plain structs that lack a required field.
+    lacking: Vec<Path>,
+}
 
-        let to_come = view.ev.hidden_fields_to_come(value).into_iter();
-        found.extend(to_come.map(|label| (below(label), path.clone())));
+impl Candidates {
+    /// Searches all but the attributes of nodes.
+    fn find(view: &View, graph: &Graph<Label>) -> Self {
+        let mut found = Self::default();
+        let mut open = vec![(Path::new(), view.root())];
+        while let Some((path, value)) = open.pop() {
+            found.add_hidden_fields(view, &path, value);
+            if graph.is_in_node(&path) {
+                continue;
+            }
 
-        if !graph.is_in_node(&path) {
-            let fields = view.searched(value).into_iter();
-            open.extend(fields.map(|it| (below(view.ev.label(it)), it)));
+            let mut arcs = view
+                .composite(value)
+                .into_iter()
+                .flat_map(|it| view.ev.arcs(it));
+            if arcs.any(|it| view.ev.arc_type(*it) == ArcType::Required) {
+                found.lacking.push(path.clone());
+            }
+
+            let below = |field: VId| ([&path[..], &[view.ev.label(field)]].concat(), field);
+            open.extend(view.searched(value).into_iter().map(below));
+        }
+        found
+    }
+
+    fn add_hidden_fields(&mut self, view: &View, path: &[Label], value: VId) {
+        let below = |label: Label| [path, &[label]].concat();
+        for field in view.hidden_children(value) {
+            let label = view.ev.label(field);
+            if !view.builds(&label) {
+                self.hidden.push((below(label), below(label)));
+            }
+        }
+        for label in view.ev.hidden_fields_to_come(value) {
+            self.hidden.push((below(label), path.to_vec()));
         }
     }
-    found
 }
 
 impl Specification {
