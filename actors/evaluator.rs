@@ -152,6 +152,11 @@ pub(crate) struct FindSecrets(pub(crate) Address, pub(crate) Name);
 #[rtype(result = "BTreeMap<Address, Vec<String>>")]
 pub(crate) struct FindPackedArguments(pub(crate) Vec<Address>);
 
+/// Returns the nodes whose records may have other keys for the same reason.
+#[derive(Message)]
+#[rtype(result = "Vec<Address>")]
+pub(crate) struct FindPackedKeys;
+
 /// Returns the secrets that the run knows, for masking.
 #[derive(Message)]
 #[rtype(result = "Arc<Secrets>")]
@@ -409,6 +414,14 @@ impl Handler<FindPackedArguments> for Evaluator {
 
     fn handle(&mut self, asked: FindPackedArguments, _: &mut Self::Context) -> Self::Result {
         MessageResult(self.state().packed_arguments(asked.0))
+    }
+}
+
+impl Handler<FindPackedKeys> for Evaluator {
+    type Result = MessageResult<FindPackedKeys>;
+
+    fn handle(&mut self, _: FindPackedKeys, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.state().packed_keys())
     }
 }
 

@@ -339,6 +339,12 @@ impl EvalState {
         nodes.into_iter().zip(arguments).collect()
     }
 
+    /// Finds the nodes whose keys are made from the bytes of `base64gzip`.
+    pub(crate) fn packed_keys(&mut self) -> Vec<Address> {
+        let root = self.spec.evaluated();
+        root.map_or_else(Vec::new, |it| it.nodes_with_packed_keys())
+    }
+
     /// Loads the records, and clears all published values.
     pub(crate) fn load(&mut self, input: PlanInput) {
         self.take_input(input);

@@ -582,6 +582,7 @@ impl<'a> PlanRun<'a> {
         if self.options.goal != RunGoal::Drift {
             self.guard_old_objects(&gate).await;
         }
+        self.refuse_deletes_for_gzip().await?;
         self.refuse_replacements_for_gzip().await
     }
 

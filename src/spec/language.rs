@@ -49,6 +49,12 @@ pub trait Language: Send {
         None
     }
 
+    /// Returns the nodes that would have other keys with the `base64gzip` of the tool that has
+    /// written the state.
+    fn nodes_with_packed_keys(&self) -> Vec<Address> {
+        Vec::new()
+    }
+
     /// Returns the configuration of each node as it is, and with other bytes from `base64gzip`.
     /// Returns `None` unless the tool that has written the state packs otherwise than pravo does.
     fn configs_with_other_gzip(&mut self, _nodes: &[Address]) -> Option<Vec<[Data; 2]>> {

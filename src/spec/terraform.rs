@@ -227,6 +227,10 @@ impl Language for Folder {
         self.evaluation.configs_with(objects, nodes).ok()
     }
 
+    fn nodes_with_packed_keys(&self) -> Vec<Address> {
+        self.evaluation.instances_with_packed_keys()
+    }
+
     fn configs_with_other_gzip(&mut self, nodes: &[Address]) -> Option<Vec<[Data; 2]>> {
         self.evaluation.configs_with_other_gzip(nodes)
     }

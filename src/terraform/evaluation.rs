@@ -249,11 +249,34 @@ impl Evaluation {
         config
     }
 
+    /// Returns true if the tool that has written the state packs otherwise than pravo does.
+    fn has_other_gzip(&self) -> bool {
+        let inputs = &self.configuration().inputs;
+        inputs.dialect == Dialect::OpenTofu && inputs.release >= Some(OTHER_GZIP_SINCE)
+    }
+
+    /// Returns the instances that would have other keys with that tool's `base64gzip`.
+    pub fn instances_with_packed_keys(&self) -> Vec<Address> {
+        if !self.has_other_gzip() {
+            return Vec::new();
+        }
+
+        let [mut own, others] = [false, true].map(|packs_otherwise| {
+            let mut copy = Self::of(Arc::clone(&self.program));
+            copy.objects.clone_from(&self.objects);
+            copy.reads_states = self.reads_states;
+            copy.packs_otherwise = packs_otherwise;
+            copy.instances()
+        });
+        let others = FxHashSet::from_iter(others);
+        own.retain(|it| !others.contains(it));
+        own
+    }
+
     /// Returns the configuration of each node twice: as it is, and with other bytes from
     /// `base64gzip`. Returns `None` unless the tool of the state packs otherwise than pravo does.
     pub fn configs_with_other_gzip(&mut self, nodes: &[Address]) -> Option<Vec<[Data; 2]>> {
-        let inputs = &self.configuration().inputs;
-        if inputs.dialect != Dialect::OpenTofu || inputs.release < Some(OTHER_GZIP_SINCE) {
+        if !self.has_other_gzip() {
             return None;
         }
 

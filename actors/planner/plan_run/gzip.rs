@@ -1,11 +1,12 @@
-//! Stops a replacement that may only come from the bytes of `base64gzip`.
+//! Stops a replacement or a delete that may only come from the bytes of `base64gzip`.
 //!
 //! OpenTofu 1.13 packs a text into other bytes than pravo does. A record that it has written may
 //! hold a hash of them, and nothing tells if the text behind that hash has changed too.
 
-use super::PlanRun;
-use crate::evaluator::FindPackedArguments;
+use super::{LAST, PlanRun};
+use crate::evaluator::{FindPackedArguments, FindPackedKeys};
 use crate::node::plan::Entry;
+use crate::options::RunGoal;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, Diagnostic, PathStep};
 use pravo_plan::decide::differing;
@@ -16,6 +17,48 @@ use std::collections::BTreeMap;
 type PackedArguments = BTreeMap<Address, Vec<String>>;
 
 impl PlanRun<'_> {
+    /// Notes an error for each delete in a block whose keys are made from those bytes.
+    pub(super) async fn refuse_deletes_for_gzip(&mut self) -> Result<(), RunError> {
+        let is_taken_over = |it: &&Address| {
+            self.results
+                .records
+                .get(it)
+                .is_some_and(|it| it.is_taken_over())
+        };
+        let deleted = self.results.gone.iter();
+        let deleted = deleted.filter(|(_, entry)| entry.action == Action::Delete);
+        let deleted = Vec::from_iter(deleted.map(|(it, _)| it).filter(is_taken_over));
+        if deleted.is_empty() || self.options.goal != RunGoal::Match {
+            return Ok(());
+        }
+
+        let graph = &self.context.graph;
+        let block_of = |it: &Address| Some(graph.spelling.instance(it)?.block());
+        let mut packed = self.context.evaluator.ask(FindPackedKeys).await?;
+        packed.retain(|it| self.results.records.get(it).is_none());
+        let new_by_block = BTreeMap::from_iter(packed.iter().map(|it| (block_of(it), it)));
+
+        for old in deleted {
+            let Some(new) = new_by_block.get(&block_of(old)) else {
+                continue;
+            };
+            let error = Diagnostic::error(format!(
+                "{}: would be destroyed, but the keys of its block are made from base64gzip, whose \
+                 bytes in OpenTofu 1.13 differ from pravo's even if the text is the same",
+                graph.spell(old)
+            ));
+            let help = format!(
+                "to keep it, give it its new key, such as {}, with {}; to destroy it, use {}",
+                graph.spell(new),
+                graph.command("state mv"),
+                graph.command("destroy -target")
+            );
+            let error = RunError::of(ErrorKind::Failed, error.with_help(help));
+            self.errors.push((LAST, error));
+        }
+        Ok(())
+    }
+
     /// Notes an error for each such replacement.
     pub(super) async fn refuse_replacements_for_gzip(&mut self) -> Result<(), RunError> {
         let graph = &self.context.graph;
