@@ -12,9 +12,12 @@ use pravo_hcl::Kind;
 use pravo_model::Step;
 use rustc_hash::FxHashMap;
 
+/// The calls that lead to the instance of a module, each with its key.
+type ModulePath = Vec<(String, Option<Step>)>;
+
 /// The values of the items that read files, by the path of their module's instance.
 #[derive(Default)]
-pub(super) struct FileValues(FxHashMap<Vec<(String, Option<Step>)>, FxHashMap<Item, Value>>);
+pub(super) struct FileValues(FxHashMap<ModulePath, FxHashMap<Item, Value>>);
 
 impl Evaluation {
     /// Computes each item that reads a file. Its readers report any error.
