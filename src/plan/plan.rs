@@ -403,12 +403,7 @@ impl Plan {
     /// Returns true if the infrastructure differs from the specification, so that
     /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
-        self.has_work_to_apply() || self.postponed.waits_for_branches
-    }
-
-    /// Returns true if some of that work does not wait for other branches.
-    pub fn has_work_to_apply(&self) -> bool {
-        self.needs_consent() || !self.postponed.open.is_empty()
+        self.needs_consent() || !self.postponed.open.is_empty() || self.postponed.waits_for_branches
     }
 
     /// Returns true if an apply has to ask first.

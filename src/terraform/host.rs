@@ -162,8 +162,12 @@ pub trait Installation: Send + Sync {
     ///
     /// # Errors
     /// Fails with a message if its state can't be read.
-    fn current_remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-        self.remote_outputs(state, &OutputNames::default())
+    fn current_remote_outputs(
+        &self,
+        state: RemoteState,
+        read: &OutputNames,
+    ) -> Result<Vec<RemoteOutput>, String> {
+        self.remote_outputs(state, read)
     }
 }
 

@@ -74,9 +74,9 @@ impl Planned {
             seal: self.run.seal.clone(),
         };
 
-        // Reads and moves are no changes, but they can only be approved in a stored plan.
-        let draft = if options.store && (self.document.plan().has_work_to_apply() || needs_approval)
-        {
+        // A job hands on each plan that `-detailed-exitcode` does not call empty. Reads and moves
+        // are no changes, but they can only be approved in a stored plan.
+        let draft = if options.store && (self.document.has_work() || needs_approval) {
             Some(store.draft(&self.context, &self.document.saved, options)?)
         } else {
             None

@@ -159,14 +159,15 @@ impl Evaluation {
         time: ReadTime,
     ) -> Result<Vec<RemoteOutput>, String> {
         let installation = &self.program.installation;
+        let read = &self.linked_of(node).outputs_read;
         if time != ReadTime::Now {
-            return installation.remote_outputs(state, &self.linked_of(node).outputs_read);
+            return installation.remote_outputs(state, read);
         }
 
         let mut late_outputs = self.awaited_changes.late_outputs.borrow_mut();
         let outputs = match late_outputs.entry(self.tree.nodes[node].address.clone()) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(new) => new.insert(installation.current_remote_outputs(state)?),
+            Entry::Vacant(new) => new.insert(installation.current_remote_outputs(state, read)?),
         };
         Ok(outputs.clone())
     }

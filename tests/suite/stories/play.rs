@@ -265,7 +265,7 @@ impl Player {
         let line = format!("plan -detailed-exitcode {keep} {flags}");
         let plan = self.run(step, Role::Look, &line)?;
 
-        // A plan without changes is not stored, even if work waits for a branch.
+        // A plan without any work is not stored.
         let needs_changes = matches!(step.route, Route::Pipeline | Route::Stored);
         let is_dropped = plan.printed.contains("so it was not stored");
         if is_dropped || plan.code != Some(2) && (plan.code != Some(0) || needs_changes) {

@@ -109,12 +109,16 @@ impl Installation for FolderInstallation {
         super::remote_state::outputs(&self.context, &state, read)
     }
 
-    fn current_remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-        let context = self
-            .context
-            .without_planned_outputs()
-            .with_current_outputs();
-        super::remote_state::outputs(&context, &state, &OutputNames::default())
+    fn current_remote_outputs(
+        &self,
+        state: RemoteState,
+        read: &OutputNames,
+    ) -> Result<Vec<RemoteOutput>, String> {
+        // With -all, the other root may not have been applied yet, so its plan counts.
+        if self.context.is_one_of_many_roots() {
+            return self.remote_outputs(state, read);
+        }
+        super::remote_state::outputs(&self.context.with_current_outputs(), &state, read)
     }
 
     fn schema(

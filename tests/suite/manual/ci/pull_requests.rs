@@ -161,7 +161,8 @@ fn a_pull_request_can_be_amended_squashed_or_closed() {
         project.in_repository(
             "edit 's/later/r5-old/; s/r3-old/other/' main.tf; git commit -qam other",
         );
-        has(&project.job(3, "main", "main"), "-closed=3");
+        has(&project.plan_main(true), "-closed=3");
+        has(&project.job(3, "apply-main", "main"), "-closed=3");
     }
 }
 
