@@ -371,7 +371,8 @@ impl History {
             assert!(destroy || is_replaced, "{id} is named by the specification");
         }
         let is_deposed = holders.is_empty();
-        let is_confirmed = holders.iter().any(|it| it.extras.imported.is_none());
+        // An apply confirms the imports of its plan as soon as it has begun.
+        let is_confirmed = holders.iter().any(|it| !it.extras.is_planned_import);
         assert!(
             is_deposed || is_confirmed || is_replaced,
             "{id} was only imported"

@@ -97,7 +97,7 @@ pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
 }
 
 /// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
-/// The command `import` counts as confirmation, and so does applying a replacement.
+/// The command `import` counts as confirmation, and so does the start of an apply.
 fn is_unconfirmed_import(request: &DestroyRequest<'_>) -> bool {
     let record = request.record;
     if record.is_taken_over() {
@@ -108,10 +108,10 @@ fn is_unconfirmed_import(request: &DestroyRequest<'_>) -> bool {
         // A root in CUE may declare only a part of the state file that it has imported.
         DestroyCause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
         DestroyCause::Destroy | DestroyCause::Removed => {
-            let is_by_command = record.extras.is_imported
+            let is_confirmed = record.extras.is_imported
                 && !record.extras.is_planned_import
                 && !record.is_from_tfstate();
-            record.extras.imported.is_some() && !is_by_command
+            record.extras.imported.is_some() && !is_confirmed
         }
         DestroyCause::Replaced | DestroyCause::Deposed => false,
     }

@@ -59,22 +59,22 @@ impl LoadScope {
         }
         let mut tags = DeclaredTags::default();
         for file in files {
+            tags.add_file(&without_comments(&file.text));
             if file.pieces.iter().any(|p| p.kept) || file.package == package {
                 let text = file.reduced_with_tags(&options.tags);
                 if text.contains(char::REPLACEMENT_CHARACTER) {
                     let problem = format!("{} is not UTF-8", file.name);
                     return Err(SpecErrors::under(LOADING, problem));
                 }
-                tags.add_file(&without_comments(&text));
                 let names = given.entry(file.directory).or_default();
                 names.insert(file.name, text.into_bytes());
             }
         }
 
-        // Another tag may be a condition in a package that only the rest imports.
+        // A tag that none of these files declares may be a condition in a package that only the
+        // rest imports. The caller has refused any other.
         let mut options = options.clone();
-        let is_other = |tag: &&String| !tag.contains('=') && !tags.contains(tag);
-        let others = options.tags.iter().filter(is_other);
+        let others = options.tags.iter().filter(|tag| !tags.contains(tag));
         options.optional_tags = others.cloned().collect();
         Ok((disk.with_files(given), options))
     }

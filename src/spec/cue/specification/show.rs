@@ -86,7 +86,8 @@ impl Specification {
     /// Fails if a value can't be made, as for a misspelt field, unless it only waits for an apply.
     pub(super) fn refuse_incomplete(&mut self, v: VId) -> Result<(), SpecErrors> {
         let is_error = matches!(self.view.ev.base(self.view.ev.deref(v)).data, Data::Err(_));
-        if !is_error || self.view.ev.unknown_value(v, None).is_some() {
+        let ev = &mut self.view.ev;
+        if !is_error || ev.stored_unknown(v).is_some() || ev.unknown_value(v, None).is_some() {
             return Ok(());
         }
         self.view.incomplete(v).map_or(Ok(()), Err)
