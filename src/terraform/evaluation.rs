@@ -97,7 +97,8 @@ pub struct Evaluation {
     /// The mistakes that a validation has found, and that OpenTofu's lets pass.
     doubts: RefCell<Vec<Diagnostic>>,
     seen_secrets: RefCell<seen_secrets::SeenSecrets>,
-    /// What an apply has made from files, if this evaluation checks one.
+    /// The values that an apply has computed from files. They are only set in the evaluation that
+    /// checks that apply, since the files may have changed in the meantime.
     files_of_apply: files_before_apply::FileValues,
     /// True while `base64gzip` gives other bytes than usual.
     packs_otherwise: bool,

@@ -157,7 +157,7 @@ pub(crate) struct Function {
 #[derive(Clone)]
 struct Parameter {
     kind: Type,
-    /// What a parameter of any type wants all the same.
+    /// The kind of collection that the argument must be, where `kind` allows any type.
     collection: Option<Collection>,
     takes_null: bool,
     unknowns: Unknowns,

@@ -1,4 +1,5 @@
-//! What a provider returns in a Terraform folder is hidden by its value, and by its record's marks.
+//! In a Terraform folder, an attribute that a provider returns is hidden if it contains a secret,
+//! or if its record marks it as sensitive.
 
 use crate::plans::folder::{applied_folder, empty_folder, write};
 use crate::support::world::has;

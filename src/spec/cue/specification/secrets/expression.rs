@@ -17,9 +17,10 @@ use pravo_cue::eval::vertex::VId;
 /// Says why a part of a value is not printed as it is.
 #[derive(Clone, Copy)]
 enum Withheld {
-    /// It is made from a secret.
+    /// The part is computed from a secret, so a mask is printed in its place.
     Secret,
-    /// It is not concrete, and its text would have the values that it refers to.
+    /// The part is not concrete. Its text would show the values that it refers to, which may be
+    /// secrets, so `_` is printed in its place.
     Undecided,
 }
 
