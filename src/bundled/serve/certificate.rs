@@ -67,7 +67,7 @@ impl Tls {
 /// A certificate for this process alone, of the form that released plugins use. Its key is P-256,
 /// as their P-521 costs each start some milliseconds.
 fn own() -> Result<(CertificateDer<'static>, PrivatePkcs8KeyDer<'static>), rcgen::Error> {
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let mut params = CertificateParams::new(["localhost".to_owned()])?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![

@@ -29,8 +29,8 @@ pub(crate) struct Identity {
     pub(crate) pem: String,
 }
 
-/// Returns the identity of this process, made once. The first time takes some 30 ms, in which the
-/// cryptography collects randomness.
+/// Returns the identity of this process, made once. The first time may take some 30 ms, in which
+/// the cryptography collects randomness.
 ///
 /// # Errors
 /// Fails if there is no source of randomness.
@@ -41,7 +41,7 @@ pub(crate) fn identity() -> Result<&'static Identity, String> {
 }
 
 fn make() -> Result<Identity, rcgen::Error> {
-    let key = rcgen::KeyPair::generate()?;
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let mut parameters = rcgen::CertificateParams::new(vec!["localhost".to_owned()])?;
     let mut name = rcgen::DistinguishedName::new();
     name.push(rcgen::DnType::OrganizationName, "pravo");
