@@ -3,10 +3,13 @@
 use super::publish::pulled;
 use super::shared_folder::{Kind, Shared, apply};
 use crate::support::commands::{APPLY, assert_unlocked, ended, shell};
-use crate::support::folder::{KEY, with_tfstate_in};
-use crate::support::world::{has, text, wait_until};
+use crate::support::estate::PROVIDER_BLOCKS;
+use crate::support::folder::{KEY, thing, with_tfstate_in};
+use crate::support::world::{has, provider, text, wait_until};
 use pravo_test_bucket::{Fault, Server};
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::os::unix::fs::symlink;
+use std::process::{Child, Stdio};
 
 fn without_setting(kind: Kind) -> Shared {
     let shared = Shared::new(kind, &["pravo"]);
@@ -133,20 +136,41 @@ fn once_the_file_is_written_a_denial_and_a_missing_file_are_errors() {
     assert!(server.store().objects.contains_key(KEY));
 }
 
+/// Starts an apply that adds `part[1]`, and returns once it waits in a later create. That create
+/// outlasts a signal, and ends when the file `go` exists.
+fn start_stubborn_apply(shared: &Shared) -> Child {
+    let world = &shared.world;
+    let last = thing("last", "depends_on = [terraform_data.part]").replace(';', "\n");
+    world.write("last.tf", [PROVIDER_BLOCKS, &last].concat());
+    world.write(
+        "rc",
+        "provider_installation {\n  dev_overrides { \"acme/test\" = \".\" }\n}\n",
+    );
+    symlink(provider(), world.dir.join("terraform-provider-test")).unwrap();
+    shared.ends(0, "pravo", "init");
+
+    let rules = json!([{"call": "apply", "until": world.dir.join("go")}]);
+    world.write("log", "");
+    let job = shared
+        .command("pravo", &apply(2))
+        .env("TEST_RULES", rules.to_string())
+        .env("TEST_LOG", "log")
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+
+    wait_until(|| world.read("log").contains(r#""call":"apply""#));
+    job
+}
+
 #[test]
 fn the_first_signal_writes_what_an_apply_has_finished() {
     for kind in [Kind::Disk, Kind::LockFile] {
         let shared = without_setting(kind);
         shared.ends(0, "pravo", &apply(1));
 
-        // The command of the last object outlasts the signal.
-        let stubborn = shared
-            .world
-            .read("main.tf")
-            .replace("touch", "trap '' INT TERM; touch");
-        shared.world.write("main.tf", stubborn);
-        let mut job = shared.start_held("pravo", 3);
-        wait_until(|| shared.ends(0, "pravo", "state list").contains("part[1]"));
+        let mut job = start_stubborn_apply(&shared);
 
         let signal = format!("kill -INT {}", job.id());
         assert!(
@@ -165,7 +189,7 @@ fn the_first_signal_writes_what_an_apply_has_finished() {
         });
         assert!(job.try_wait().unwrap().is_none(), "{kind:?}");
 
-        shared.let_go(3);
+        shared.world.write("go", "");
         ended(job);
         assert!(!shared.is_locked(), "{kind:?}");
     }
