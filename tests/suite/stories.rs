@@ -35,6 +35,9 @@ const SEEDS: u64 = 70;
 /// A story mostly waits for the programs that it starts.
 const THREADS: usize = 4;
 
+/// A run prints its progress after each so many stories.
+const STORIES_PER_REPORT: usize = 20;
+
 /// A failure is printed as it is once it has shrunk for this long.
 const TIME_TO_SHRINK: Duration = Duration::from_secs(120);
 
@@ -71,7 +74,10 @@ fn play_seed(seed: u64) -> Outcome {
     outcome.unwrap_or_else(|_| panic!("the story of seed {seed} can't be played"))
 }
 
+/// Plays the stories of some seeds. It prints each failure at once, and its progress now and then.
 fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
+    let started = Instant::now();
+    let total = seeds.clone().count();
     let seeds = Mutex::new(seeds);
     let next_seed = || seeds.lock().unwrap().next();
     let outcomes = Mutex::new(BTreeMap::new());
@@ -81,12 +87,34 @@ fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
             scope.spawn(|| {
                 while let Some(seed) = next_seed() {
                     let outcome = play_seed(seed);
-                    outcomes.lock().unwrap().insert(seed, outcome);
+                    if let Some(line) = failure_line(seed, &outcome) {
+                        println!("{line}");
+                    }
+
+                    let mut outcomes = outcomes.lock().unwrap();
+                    outcomes.insert(seed, outcome);
+                    if outcomes.len() % STORIES_PER_REPORT == 0 && outcomes.len() < total {
+                        println!("{}", progress(&outcomes, total, started.elapsed()));
+                    }
                 }
             });
         }
     });
     outcomes.into_inner().unwrap()
+}
+
+fn failure_line(seed: u64, outcome: &Outcome) -> Option<String> {
+    let violation = outcome.failure.as_ref()?;
+    Some(format!("seed {seed} fails: {violation:?}"))
+}
+
+fn progress(outcomes: &BTreeMap<u64, Outcome>, total: usize, time: Duration) -> String {
+    format!(
+        "{} of {total} stories, {:.0} in a minute, {} failed.",
+        outcomes.len(),
+        outcomes.len() as f64 * 60.0 / time.as_secs_f64(),
+        outcomes.values().filter(|it| it.failure.is_some()).count(),
+    )
 }
 
 fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
@@ -103,9 +131,7 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
         for name in &outcome.open_bugs {
             open_bugs.entry(name).or_default().push(seed);
         }
-        if let Some(violation) = &outcome.failure {
-            lines.push(format!("seed {seed} fails: {violation:?}"));
-        }
+        lines.extend(failure_line(*seed, outcome));
     }
     for (demand, count) in differences {
         lines.push(format!("the languages differ in {count} stories: {demand}"));
@@ -115,11 +141,8 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
     }
 
     lines.push(format!(
-        "{} stories, {:.0} in a minute, {} failed. {} of {} steps were refused. {} pairs of \
-         features never met.",
-        outcomes.len(),
-        outcomes.len() as f64 * 60.0 / time.as_secs_f64(),
-        outcomes.values().filter(|it| it.failure.is_some()).count(),
+        "{} {} of {} steps were refused. {} pairs of features never met.",
+        progress(outcomes, outcomes.len(), time),
         outcomes.values().map(|it| it.refused).sum::<usize>(),
         steps.len(),
         never_met.len()
@@ -136,6 +159,7 @@ fn random_stories_keep_the_invariants() {
 
     let mut outcomes = outcomes.into_iter();
     if let Some((seed, outcome)) = outcomes.find(|(_, it)| it.failure.is_some()) {
+        println!("Shrinking the story of seed {seed}, for up to {TIME_TO_SHRINK:?}.");
         let (story, outcome) = shrink(seed, outcome);
         panic!(
             "{}\n{:?}\n\nSave this story of seed {seed} in tests/suite/stories/scripts:\n{}\n\n\
