@@ -47,6 +47,8 @@ pub(in crate::kind) fn status_of(
         return Ok(usual);
     }
 
+    // The notes do not tell which of several copies is the newest, so all are named.
+    let mut errors = Vec::new();
     for used in others.iter().filter(|it| leads_to(context, it, location)) {
         let old = &used.location;
         let error = match context.storage.has_records_at(old) {
@@ -59,11 +61,14 @@ pub(in crate::kind) fn status_of(
             ))
             .with_causes(cause.diagnostics()),
         };
-        return Ok(StateStatus::Conflict(vec![
-            error.with_help(ways_out(context, old)),
-        ]));
+        errors.push(error.with_help(ways_out(context, old)));
     }
-    Ok(usual)
+
+    if errors.is_empty() {
+        Ok(usual)
+    } else {
+        Ok(StateStatus::Conflict(errors))
+    }
 }
 
 /// Notes that the checkout writes to a location. A read-only one can't be edited either.
@@ -137,6 +142,7 @@ fn others_than(context: &Context, location: &StateLocation) -> Result<Vec<UsedLo
     }
 
     all.retain(|it| context.state_id(&it.location) != context.state_id(location));
+    all.sort_by_cached_key(|it| it.location.full_name());
     Ok(all)
 }
 
