@@ -195,7 +195,7 @@ impl Store {
 
 fn encode(key: &Key, entries: &impl serde::Serialize) -> io::Result<Vec<u8>> {
     let mut deflated = DeflateEncoder::new(Vec::new(), Compression::new(2));
-    deflated.write_all(&postcard::to_allocvec(entries).map_err(io::Error::other)?)?;
+    deflated.write_all(&postcard::to_vec(entries).map_err(io::Error::other)?)?;
     key.encrypt(&deflated.finish()?)
 }
 
@@ -203,5 +203,5 @@ fn decode(key: &Key, mut bytes: Vec<u8>) -> Option<Entries> {
     let deflated: &[u8] = key.decrypt(&mut bytes)?;
     let mut plain = Vec::new();
     DeflateDecoder::new(deflated).read_to_end(&mut plain).ok()?;
-    postcard::from_bytes(&plain).ok()
+    postcard::from_bytes_exact(&plain).ok()
 }

@@ -59,14 +59,14 @@ impl Store {
 
     fn cached_support(&self) -> Option<Support> {
         let bytes = std::fs::read(self.support_file()?).ok()?;
-        self.if_recent(postcard::from_bytes(&bytes).ok()?)
+        self.if_recent(postcard::from_bytes_exact(&bytes).ok()?)
     }
 
     /// Returns what another machine has found. A copy of the bucket on another store has the note
     /// too, so that names the endpoint.
     async fn noted_support(&self) -> Option<Support> {
         let bytes = self.requests.get_cache(NOTE).await?;
-        let (store, result): (String, ProbeResult) = postcard::from_bytes(&bytes).ok()?;
+        let (store, result): (String, ProbeResult) = postcard::from_bytes_exact(&bytes).ok()?;
         let support = self
             .if_recent(result)
             .filter(|_| store == self.requests.cache_name(false))?;
@@ -79,7 +79,7 @@ impl Store {
     }
 
     fn cache(&self, result: ProbeResult) {
-        if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
+        if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_vec(&result))
             && let Err(error) = write_file(&file, |file| file.write_all(&bytes))
         {
             tracing::debug!(%error, "the next command probes the store again");
@@ -104,7 +104,7 @@ impl Store {
 
     async fn leave_note(&self, support: Support) {
         let result: ProbeResult = (self.options.clock.now().unix_ms(), Some(support));
-        if let Ok(note) = postcard::to_allocvec(&(self.requests.cache_name(false), result)) {
+        if let Ok(note) = postcard::to_vec(&(self.requests.cache_name(false), result)) {
             self.requests.put_cache(NOTE, note).await;
         }
     }

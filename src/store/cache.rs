@@ -25,7 +25,7 @@ impl Key {
     /// # Errors
     /// Fails if it has no binary form.
     pub fn encrypt(&self, value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
-        self.encrypt_bytes(postcard::to_allocvec(value).map_err(io::Error::other)?)
+        self.encrypt_bytes(postcard::to_vec(value).map_err(io::Error::other)?)
     }
 
     /// This is not generic, so that the cipher is compiled here. In a crate that is optimised less,
@@ -43,7 +43,7 @@ impl Key {
     /// Decrypts a value in place. Returns `None` if the bytes are damaged or the key is wrong.
     pub fn decrypt<'a, T: serde::Deserialize<'a>>(&self, bytes: &'a mut Vec<u8>) -> Option<T> {
         self.decrypt_bytes(bytes)?;
-        postcard::from_bytes(bytes).ok()
+        postcard::from_bytes_exact(bytes).ok()
     }
 
     #[inline(never)]

@@ -186,3 +186,38 @@ fn logins_come_from_cue_or_docker() {
         "is damaged",
     );
 }
+
+#[test]
+fn a_token_comes_from_the_service_that_the_registry_names() {
+    let grant = |request: &Request| match request.header("authorization") {
+        Some("Basic bWU6cHc=") => Reply::good(json!({"token": "hunter2"}).to_string()),
+        _ => Reply::status(401),
+    };
+    let other_host = Server::start(None, grant);
+    let other_host = format!("127.0.0.1:{}", other_host.port);
+
+    for service in [None, Some(other_host)] {
+        // A registry with public repositories leaves its first address open.
+        for is_entry_open in [false, true] {
+            let service = service.clone();
+            let server = registry(module("lib.cue", "a: 1"), move |request, reply| {
+                let host = service.as_deref().or(request.header("host")).unwrap();
+                let challenge = format!("Bearer realm=\"http://{host}/token\"");
+                match request.header("authorization") {
+                    _ if request.path.starts_with("/token") => grant(request),
+                    _ if request.path == "/v2/" && is_entry_open => Reply::good("{}"),
+                    Some("Bearer hunter2") => reply,
+                    _ => Reply::status(401).with("www-authenticate", &challenge),
+                }
+            });
+
+            let root = Root::new(server.port, "");
+            assert_refused(fetch(&root, &server), "needs credentials");
+
+            let host = format!("127.0.0.1:{}", server.port);
+            let logins = json!({"auths": {host: {"auth": "bWU6cHc="}}});
+            fs::write(root.path("docker.json"), logins.to_string()).unwrap();
+            assert_eq!(fetch(&root, &server).unwrap(), "a: 1");
+        }
+    }
+}

@@ -62,12 +62,12 @@ impl Cache {
         if Sha256::digest(payload).as_slice() != digest {
             return None;
         }
-        postcard::from_bytes(payload).ok()
+        postcard::from_bytes_exact(payload).ok()
     }
 
     /// Writes an entry atomically.
     pub(super) fn write<T: Serialize>(&self, options: &LoadOptions, value: &T) -> io::Result<()> {
-        let payload = postcard::to_allocvec(value).map_err(io::Error::other)?;
+        let payload = postcard::to_vec(value).map_err(io::Error::other)?;
         NewFile::in_private_directory(&self.file(options))?
             .with(MAGIC)?
             .with(Sha256::digest(&payload))?

@@ -44,7 +44,7 @@ impl World {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
         let name = format!("pravo-{name}-{}-{count}", std::process::id());
-        let dir = std::env::temp_dir().join(name);
+        let dir = pravo_trials::scratch_directory().join(name);
         let _ = fs::remove_dir_all(&dir);
         fs::create_dir_all(&dir).unwrap();
         Self { dir }

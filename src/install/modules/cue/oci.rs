@@ -90,8 +90,8 @@ pub(super) fn pull(
     }
 }
 
-/// Answers the challenge of a repository. The client asks only at `/v2/`, which a registry with
-/// public repositories leaves open.
+/// Answers the challenge of a repository. The client asks for a token only on the registry's own
+/// host, but many registries have their token service on another one.
 async fn token_of_repository(
     location: &Location,
     credentials: &RegistryAuth,
@@ -168,7 +168,7 @@ async fn pull_once(
         location.tag.clone(),
     );
 
-    // The client would panic at a token that can't stand in a header.
+    // The client's error for a token that can't stand in a header would not say what to do.
     let token = client
         .auth(&reference, credentials, RegistryOperation::Pull)
         .await?;
@@ -239,7 +239,9 @@ impl From<OciDistributionError> for Failure {
         use OciDistributionError as Oci;
 
         match error {
-            Oci::UnauthorizedError { .. } | Oci::AuthenticationFailure(_) => Self::Unauthorized,
+            Oci::UnauthorizedError { .. }
+            | Oci::AuthenticationFailure { .. }
+            | Oci::UntrustedTokenRealm { .. } => Self::Unauthorized,
             Oci::RequestError(error) => Self::Passing(innermost(&error.without_url())),
             Oci::ServerError {
                 code: code @ (408 | 429 | 500..),
