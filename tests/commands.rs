@@ -48,7 +48,10 @@ fn main() -> ExitCode {
         Trial::test(name, move || check(&path)).with_ignored_flag(needs_git || needs_linux)
     }));
     assert!(!trials.is_empty(), "tests/commands holds no script");
-    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads = arguments.test_threads.or_else(pravo_trials::threads);
+    libtest_mimic::run(&arguments, trials).exit_code()
 }
 
 /// Runs a script and fails if the output differs from what the script records.

@@ -28,7 +28,10 @@ fn main() -> ExitCode {
     } else {
         checks()
     };
-    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads = arguments.test_threads.or_else(pravo_trials::threads);
+    libtest_mimic::run(&arguments, trials).exit_code()
 }
 
 /// Returns the tests. Those that need OpenTofu or a released provider are ignored by default.

@@ -38,6 +38,16 @@ fn times() -> Option<u32> {
     Some(times.expect("PRAVO_TEST_TIMES is a number above 0"))
 }
 
+/// Returns the number in `RUST_TEST_THREADS`, for the tests whose harness does not read it.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "whoever runs the tests decides this"
+)]
+pub fn threads() -> Option<usize> {
+    let text = std::env::var("RUST_TEST_THREADS").ok()?;
+    Some(text.parse().expect("RUST_TEST_THREADS is a number"))
+}
+
 /// Returns the path of an example, which plain `cargo test` builds in a directory above the test.
 ///
 /// # Panics
