@@ -205,3 +205,29 @@ fn decode(key: &Key, mut bytes: Vec<u8>) -> Option<Entries> {
     DeflateDecoder::new(deflated).read_to_end(&mut plain).ok()?;
     postcard::from_bytes_exact(&plain).ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Compression, DeflateEncoder, Entries, Key, Write, decode};
+
+    /// The entries of a pack, as postcard 1.2 writes them.
+    const EARLIER: &[u8] = b"\x01\x10resources/a.json\x02v1\x02{}";
+
+    fn read(plain: &[u8]) -> Option<Entries> {
+        let key = Key::new("secret");
+        let mut deflated = DeflateEncoder::new(Vec::new(), Compression::fast());
+        deflated.write_all(plain).unwrap();
+        decode(&key, key.encrypt(&deflated.finish().unwrap()).unwrap())
+    }
+
+    #[test]
+    fn the_pack_of_an_earlier_build_is_read() {
+        let entry = ("resources/a.json".into(), ("v1".into(), "{}".into()));
+        assert_eq!(read(EARLIER), Some(Entries::from([entry])));
+    }
+
+    #[test]
+    fn a_pack_with_further_fields_is_ignored() {
+        assert_eq!(read(&[EARLIER, b"\x01"].concat()), None);
+    }
+}

@@ -209,3 +209,22 @@ impl Store {
 fn probe_key() -> String {
     format!("locks/.probe-{}", Uuid::new_v4())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{ProbeResult, Support};
+
+    /// Builds of different ages share the note. These are the bytes that postcard 1.2 writes.
+    #[test]
+    fn the_note_of_an_earlier_build_says_the_same() {
+        let bytes = b"\x05store\x80\xc0\xe2\x85\xe3h\x01\x01\x00\x01";
+        let support = Support {
+            quoted: true,
+            conditional_deletes: false,
+            refuses_missing: true,
+        };
+
+        let note: (String, ProbeResult) = postcard::from_bytes_exact(bytes).unwrap();
+        assert_eq!(note, ("store".into(), (1_800_000_000_000, Some(support))));
+    }
+}
