@@ -49,6 +49,7 @@ jobs:
     timeout-minutes: 75
     env:
       RUSTUP_TOOLCHAIN: stable
+      CARGO_PROFILE_DEV_OPT_LEVEL: 1
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
