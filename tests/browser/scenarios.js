@@ -278,6 +278,7 @@ resource "terraform_data" "dns" { depends_on = [module.site] }`);
 
   await page.click('#tabs [data-key="Plans"]');
   await page.click(`#list [data-key="${id}"]`);
+  await shows(page, "#inspector h2", id);
   await page.click(box('module.site.blog.terraform_data.port."80"'));
   await shows(page, "#inspector .diff", 'resource "terraform_data" "port" {');
   await shows(page, "#inspector .diff", 'title = "Blog" -> "News"');
