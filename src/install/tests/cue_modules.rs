@@ -9,7 +9,7 @@ use pravo_model::hash::hex;
 use pravo_provider::package::sha256;
 use serde_json::json;
 use std::fs;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 const COPY: &str = "cache/a.test/lib@v1.0.0";
 
@@ -220,4 +220,35 @@ fn a_token_comes_from_the_service_that_the_registry_names() {
             assert_eq!(fetch(&root, &server).unwrap(), "a: 1");
         }
     }
+}
+
+#[test]
+fn a_token_service_on_another_host_may_be_busy_and_its_token_may_expire() {
+    let asked = AtomicUsize::new(0);
+    let service = Server::start(None, move |request| {
+        match (
+            asked.fetch_add(1, Ordering::Relaxed),
+            request.header("user-agent"),
+        ) {
+            (_, None) => Reply::status(403),
+            (0, _) => Reply::status(503),
+            (1, _) => Reply::good(json!({"token": "short"}).to_string()),
+            _ => Reply::good(json!({"token": "long"}).to_string()),
+        }
+    });
+
+    // This registry hides its repositories from strangers, so only its first address helps them.
+    let challenge = format!("Bearer Realm=\"http://127.0.0.1:{}/\"", service.port);
+    let server = registry(
+        module("lib.cue", "a: 1"),
+        move |request, reply| match request.header("authorization") {
+            Some("Bearer long") => reply,
+            Some("Bearer short") if request.path.contains("/manifests/") => reply,
+            None if request.path != "/v2/" => Reply::status(404),
+            _ => Reply::status(401).with("www-authenticate", &challenge),
+        },
+    );
+
+    assert_eq!(fetch(&Root::new(server.port, ""), &server).unwrap(), "a: 1");
+    assert_eq!(service.asked().len(), 3);
 }

@@ -1,9 +1,11 @@
 //! Downloads the archive of a CUE module from an OCI registry. The client checks the digests.
 
+mod token;
+
 use super::CueModuleRequest;
 use super::routes::Location;
 use crate::error::InstallError;
-use crate::http_client::{SILENCE, innermost, is_safe};
+use crate::http_client::{SILENCE, innermost};
 use crate::{Event, Installer};
 use futures_util::TryStreamExt;
 use oci_client::client::{ClientConfig, ClientProtocol};
@@ -11,18 +13,18 @@ use oci_client::errors::{DigestError, OciDistributionError};
 use oci_client::manifest::{OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageManifest};
 use oci_client::secrets::RegistryAuth;
 use oci_client::{Client, Reference, RegistryOperation};
-use reqwest::header::{HeaderValue, WWW_AUTHENTICATE};
-use reqwest::redirect::Policy;
-use serde::Deserialize;
+use reqwest::header::HeaderValue;
 use std::fs::File;
 use std::io::{self, Seek, Write};
-use url::Url;
 
 /// The media type that marks a manifest as that of a CUE module.
 const MODULE_TYPE: &str = "application/vnd.cue.module.v1+json";
 /// The largest archive that `cue` publishes, in bytes.
 const MAX_ARCHIVE: u64 = 500 << 20;
 const RETRIES: u32 = 2;
+/// The number of tokens that one attempt asks for. The first may expire before the download.
+const TOKENS: u32 = 2;
+const USER_AGENT: &str = concat!("pravo/", env!("CARGO_PKG_VERSION"));
 
 enum Failure {
     /// The connection broke or the server is busy, so another attempt may succeed.
@@ -53,18 +55,8 @@ pub(super) fn pull(
     };
 
     let mut retries = 0;
-    let mut token = None;
     loop {
-        let login = token.as_ref().unwrap_or(credentials);
-        let pulled = runtime.block_on(pull_once(location, login, file, &progress));
-        if matches!(pulled, Err(Failure::Unauthorized)) && token.is_none() {
-            token = runtime.block_on(token_of_repository(location, credentials));
-            if token.is_some() {
-                continue;
-            }
-        }
-
-        match pulled {
+        match runtime.block_on(log_in_and_pull(location, credentials, file, &progress)) {
             Ok(()) => return Ok(()),
             Err(Failure::Passing(problem)) if retries < RETRIES => {
                 let why = &format!("{location}: {problem}");
@@ -90,59 +82,22 @@ pub(super) fn pull(
     }
 }
 
-/// Answers the challenge of a repository. The client asks for a token only on the registry's own
-/// host, but many registries have their token service on another one.
-async fn token_of_repository(
+/// Pulls with the credentials, and then with a token if the registry refuses those.
+async fn log_in_and_pull(
     location: &Location,
     credentials: &RegistryAuth,
-) -> Option<RegistryAuth> {
-    #[derive(Deserialize)]
-    struct Answer {
-        token: Option<String>,
-        access_token: Option<String>,
+    file: &mut File,
+    progress: &dyn Fn(u64, u64),
+) -> Result<(), Failure> {
+    let mut pulled = pull_once(location, credentials, file, progress).await;
+    for _ in 0..TOKENS {
+        if !matches!(pulled, Err(Failure::Unauthorized)) {
+            break;
+        }
+        let token = token::ask(location, credentials).await?;
+        pulled = pull_once(location, &token, file, progress).await;
     }
-
-    let Location {
-        host,
-        repository,
-        tag,
-        ..
-    } = location;
-    let scheme = if location.uses_tls { "https" } else { "http" };
-    let client = reqwest::Client::builder()
-        .redirect(Policy::none())
-        .timeout(SILENCE);
-    let client = client.build().ok()?;
-    let manifest = client.get(format!("{scheme}://{host}/v2/{repository}/manifests/{tag}"));
-    let refusal = manifest.send().await.ok()?;
-
-    let header = refusal.headers().get(WWW_AUTHENTICATE)?.to_str().ok()?;
-    let challenges = http_auth::parse_challenges(header).ok()?;
-    let bearer = challenges
-        .iter()
-        .find(|it| it.scheme.eq_ignore_ascii_case("bearer"))?;
-    let parameter = |name: &str| {
-        let (_, value) = bearer.params.iter().find(|(key, _)| *key == name)?;
-        Some(value.to_unescaped())
-    };
-
-    let mut realm = Url::parse(&parameter("realm")?).ok().filter(is_safe)?;
-    realm
-        .query_pairs_mut()
-        .append_pair("scope", &format!("repository:{repository}:pull"))
-        .extend_pairs(parameter("service").map(|it| ("service", it)));
-    let request = match credentials {
-        RegistryAuth::Basic(user, password) => client.get(realm).basic_auth(user, Some(password)),
-        RegistryAuth::Anonymous => client.get(realm),
-        RegistryAuth::Bearer(_) => return None,
-    };
-
-    let body = request.send().await.ok()?.bytes().await.ok()?;
-    let answer: Answer = serde_json::from_slice(&body).ok()?;
-    answer
-        .token
-        .or(answer.access_token)
-        .map(RegistryAuth::Bearer)
+    pulled
 }
 
 async fn pull_once(
@@ -159,7 +114,7 @@ async fn pull_once(
         },
         connect_timeout: Some(SILENCE),
         read_timeout: Some(SILENCE),
-        user_agent: concat!("pravo/", env!("CARGO_PKG_VERSION")),
+        user_agent: USER_AGENT,
         ..ClientConfig::default()
     })?;
     let reference = Reference::with_tag(
@@ -225,11 +180,29 @@ fn archive_in(manifest: &[u8]) -> Option<OciDescriptor> {
 }
 
 impl Failure {
+    fn of_status(server: &str, code: u16) -> Self {
+        let problem = format!("{server} answered {code}");
+        match code {
+            408 | 429 | 500.. => Self::Passing(problem),
+            _ => Self::Lasting(problem),
+        }
+    }
+
+    fn no_token() -> Self {
+        Self::Lasting("the registry sent no usable token".to_owned())
+    }
+
     fn of_stream(error: io::Error) -> Self {
         match error.downcast::<DigestError>() {
             Ok(error) => OciDistributionError::DigestError(error).into(),
             Err(error) => Self::Passing(innermost(&error)),
         }
+    }
+}
+
+impl From<reqwest::Error> for Failure {
+    fn from(error: reqwest::Error) -> Self {
+        Self::Passing(innermost(&error.without_url()))
     }
 }
 
@@ -242,12 +215,8 @@ impl From<OciDistributionError> for Failure {
             Oci::UnauthorizedError { .. }
             | Oci::AuthenticationFailure { .. }
             | Oci::UntrustedTokenRealm { .. } => Self::Unauthorized,
-            Oci::RequestError(error) => Self::Passing(innermost(&error.without_url())),
-            Oci::ServerError {
-                code: code @ (408 | 429 | 500..),
-                ..
-            } => Self::Passing(format!("the registry answered {code}")),
-            Oci::ServerError { code, .. } => Self::Lasting(format!("the registry answered {code}")),
+            Oci::RequestError(error) => error.into(),
+            Oci::ServerError { code, .. } => Self::of_status("the registry", code),
             Oci::RegistryError { envelope, .. } => {
                 let messages =
                     Vec::from_iter(envelope.errors.into_iter().map(|it| it.message)).join("; ");
@@ -255,9 +224,7 @@ impl From<OciDistributionError> for Failure {
                     "the registry answered {messages:?}; check the version and CUE_REGISTRY"
                 ))
             }
-            Oci::RegistryTokenDecodeError(_) => {
-                Self::Lasting("the registry sent no usable token".to_owned())
-            }
+            Oci::RegistryTokenDecodeError(_) => Self::no_token(),
             Oci::DigestError(error) => {
                 Self::Lasting(format!("the download does not match its digest: {error}"))
             }
