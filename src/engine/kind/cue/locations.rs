@@ -64,6 +64,11 @@ pub(in crate::kind) fn status_of(
         errors.push(error.with_help(ways_out(context, old)));
     }
 
+    if errors.len() > 1 {
+        errors.push(Diagnostic::error(
+            "several states have records of this root; take along only the newest",
+        ));
+    }
     if errors.is_empty() {
         Ok(usual)
     } else {
@@ -111,10 +116,34 @@ pub(crate) fn mark_left_behind(context: &Context, pushed: &State, location: &Sta
             let old = context.storage.peek(&used.location);
             old.is_ok_and(|it| it.is_some_and(|old| old.lineage() == pushed.lineage()))
         };
-        if leads_to(context, &used, location) && is_original() {
-            context.storage.mark_as_moved(&used.location, location);
+        if !leads_to(context, &used, location) || !is_original() {
+            continue;
+        }
+
+        let old = &used.location;
+        match has_same_records(context, old, pushed) {
+            Ok(true) => context.storage.mark_as_moved(old, location),
+            Ok(false) if context.storage.has_records_at(old).is_ok_and(|it| !it) => {}
+            Ok(false) => context.warn(&format!(
+                "{old} has other records than the copy, so it is not marked as moved; if it is the \
+                 newer one, push it too"
+            )),
+            Err(error) => context.warn_of_errors(
+                &format!("{old} can't be compared with the copy, so it is not marked as moved"),
+                error.diagnostics(),
+            ),
         }
     }
+}
+
+/// Returns true if a copy has exactly the records of a state. The lineage does not tell that, since
+/// either of them may have been applied to after the copy was made.
+fn has_same_records(context: &Context, old: &StateLocation, copy: &State) -> Result<bool, Error> {
+    let theirs = context.wait(context.storage.open(old)?.records())?;
+    let copied = context.wait(copy.records())?;
+
+    let mut pairs = theirs.iter().zip(&copied);
+    Ok(theirs.len() == copied.len() && pairs.all(|(a, b)| a.0 == b.0 && a.1.value == b.1.value))
 }
 
 /// Returns the other locations that the checkout has used. Without any note, that may be the usual
