@@ -21,6 +21,9 @@ use url::{Host, Url};
 
 /// The timeout for connecting, and for each read.
 pub(crate) const SILENCE: Duration = Duration::from_secs(30);
+
+/// The name by which pravo introduces itself to registries.
+pub(crate) const USER_AGENT: &str = concat!("pravo/", env!("CARGO_PKG_VERSION"));
 /// The maximum number of redirects.
 const REDIRECTS: usize = 5;
 /// The largest document that is read, in bytes.
@@ -144,7 +147,7 @@ impl<'a> HttpClient<'a> {
     ) -> Result<Self, String> {
         let wrong = |error: reqwest::Error| format!("could not connect: {}", innermost(&error));
         let mut builder = Client::builder()
-            .user_agent(concat!("pravo/", env!("CARGO_PKG_VERSION")))
+            .user_agent(USER_AGENT)
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(SILENCE)
             .timeout(SILENCE);

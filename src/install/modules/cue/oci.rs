@@ -5,7 +5,7 @@ mod token;
 use super::CueModuleRequest;
 use super::routes::Location;
 use crate::error::InstallError;
-use crate::http_client::{SILENCE, innermost};
+use crate::http_client::{SILENCE, USER_AGENT, innermost};
 use crate::{Event, Installer};
 use futures_util::TryStreamExt;
 use oci_client::client::{ClientConfig, ClientProtocol};
@@ -24,7 +24,6 @@ const MAX_ARCHIVE: u64 = 500 << 20;
 const RETRIES: u32 = 2;
 /// The number of tokens that one attempt asks for. The first may expire before the download.
 const TOKENS: u32 = 2;
-const USER_AGENT: &str = concat!("pravo/", env!("CARGO_PKG_VERSION"));
 
 enum Failure {
     /// The connection broke or the server is busy, so another attempt may succeed.

@@ -3,8 +3,8 @@
 //! The client of `oci-client` does that only on the registry's own host, but many registries have
 //! their token service on another one.
 
-use super::{Failure, USER_AGENT};
-use crate::http_client::{SILENCE, is_safe};
+use super::Failure;
+use crate::http_client::{SILENCE, USER_AGENT, is_safe};
 use crate::modules::cue::routes::Location;
 use oci_client::secrets::RegistryAuth;
 use reqwest::header::WWW_AUTHENTICATE;
