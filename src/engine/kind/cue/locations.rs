@@ -123,6 +123,7 @@ pub(crate) fn mark_left_behind(context: &Context, pushed: &State, location: &Sta
         let old = &used.location;
         match has_same_records(context, old, pushed) {
             Ok(true) => context.storage.mark_as_moved(old, location),
+            // A state that is empty, or has moved already, holds nothing that could be lost.
             Ok(false) if context.storage.has_records_at(old).is_ok_and(|it| !it) => {}
             Ok(false) => context.warn(&format!(
                 "{old} has other records than the copy, so it is not marked as moved; if it is the \
@@ -142,8 +143,10 @@ fn has_same_records(context: &Context, old: &StateLocation, copy: &State) -> Res
     let theirs = context.wait(context.storage.open(old)?.records())?;
     let copied = context.wait(copy.records())?;
 
-    let mut pairs = theirs.iter().zip(&copied);
-    Ok(theirs.len() == copied.len() && pairs.all(|(a, b)| a.0 == b.0 && a.1.value == b.1.value))
+    // The versions belong to the store, so they may differ between equal records.
+    let theirs = theirs.iter().map(|(address, it)| (address, &it.value));
+    let copied = copied.iter().map(|(address, it)| (address, &it.value));
+    Ok(theirs.eq(copied))
 }
 
 /// Returns the other locations that the checkout has used. Without any note, that may be the usual
