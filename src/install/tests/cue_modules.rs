@@ -252,3 +252,19 @@ fn a_token_service_on_another_host_may_be_busy_and_its_token_may_expire() {
     assert_eq!(fetch(&Root::new(server.port, ""), &server).unwrap(), "a: 1");
     assert_eq!(service.asked().len(), 3);
 }
+
+#[test]
+fn a_registry_that_hides_its_repositories_may_send_its_challenge_with_status_200() {
+    let service = Server::start(None, |_| Reply::good(json!({"token": "t"}).to_string()));
+    let challenge = format!("Bearer realm=\"http://127.0.0.1:{}/\"", service.port);
+    let server = registry(
+        module("lib.cue", "a: 1"),
+        move |request, reply| match request.header("authorization") {
+            Some("Bearer t") => reply,
+            _ if request.path == "/v2/" => Reply::status(200).with("www-authenticate", &challenge),
+            _ => Reply::status(404),
+        },
+    );
+
+    assert_eq!(fetch(&Root::new(server.port, ""), &server).unwrap(), "a: 1");
+}

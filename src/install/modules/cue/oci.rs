@@ -29,6 +29,8 @@ enum Failure {
     /// The connection broke or the server is busy, so another attempt may succeed.
     Passing(String),
     Lasting(String),
+    /// The registry has no such module, or hides it from whoever has not logged in.
+    Missing(String),
     Unauthorized,
 }
 
@@ -64,7 +66,9 @@ pub(super) fn pull(
                 std::thread::sleep(pause);
                 retries += 1;
             }
-            Err(Failure::Passing(problem) | Failure::Lasting(problem)) => {
+            Err(
+                Failure::Passing(problem) | Failure::Lasting(problem) | Failure::Missing(problem),
+            ) => {
                 return Err(InstallError::Unavailable(format!("{location}: {problem}")));
             }
             Err(Failure::Unauthorized) => {
@@ -89,6 +93,14 @@ async fn log_in_and_pull(
     progress: &dyn Fn(u64, u64),
 ) -> Result<(), Failure> {
     let mut pulled = pull_once(location, credentials, file, progress).await;
+
+    // The client overlooks a challenge that comes with status 200.
+    if matches!(pulled, Err(Failure::Missing(_)))
+        && let Ok(token) = token::ask(location, credentials).await
+    {
+        pulled = pull_once(location, &token, file, progress).await;
+    }
+
     for _ in 0..TOKENS {
         if !matches!(pulled, Err(Failure::Unauthorized)) {
             break;
@@ -182,6 +194,7 @@ impl Failure {
     fn of_status(server: &str, code: u16) -> Self {
         let problem = format!("{server} answered {code}");
         match code {
+            404 => Self::Missing(problem),
             408 | 429 | 500.. => Self::Passing(problem),
             _ => Self::Lasting(problem),
         }
@@ -219,7 +232,7 @@ impl From<OciDistributionError> for Failure {
             Oci::RegistryError { envelope, .. } => {
                 let messages =
                     Vec::from_iter(envelope.errors.into_iter().map(|it| it.message)).join("; ");
-                Self::Lasting(format!(
+                Self::Missing(format!(
                     "the registry answered {messages:?}; check the version and CUE_REGISTRY"
                 ))
             }
