@@ -6,7 +6,11 @@
 //! | `fault` | A test writes `{"name": PREFIX, "effect": "fail", "fail_delete" or "hang"}` here. |
 //! | `hanging` | Appears once a change is made and will never be answered. |
 //!
-//! No `id` is used twice, and each change of an object gives it a new `mode`.
+//! No `id` is used twice, and each change of an object gives it a new `mode`. That repeats the
+//! password in a tag `login` of the form `user:PASSWORD@host`.
+//!
+//! A provider with the endpoint `far` has a cloud of its own. The `mode` of its objects begins with
+//! that word, and no provider finds an object of the other cloud.
 
 use crate::journal::Verb;
 use crate::script::{shown, value};
@@ -15,10 +19,16 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Two deletes that nothing orders overlap in the journal, because each takes this long.
 const DELETE_TIME: Duration = Duration::from_millis(15);
+
+/// The endpoint of the second cloud.
+const FAR: &str = "far";
+
+static IS_FAR: AtomicBool = AtomicBool::new(false);
 
 #[derive(Deserialize)]
 struct Fault {
@@ -40,6 +50,11 @@ impl Cloud {
     /// Returns `None` unless the test has asked for a cloud.
     pub(crate) fn get() -> Option<Self> {
         std::env::var_os("TEST_CLOUD").map(|dir| Self(dir.into()))
+    }
+
+    /// Chooses the cloud of this process.
+    pub(crate) fn connect(endpoint: Option<&str>) {
+        IS_FAR.store(endpoint == Some(FAR), Ordering::SeqCst);
     }
 
     /// Returns an object with its present `note`, or null if it is gone.
@@ -68,7 +83,15 @@ impl Cloud {
     /// Returns a planned object with its new `mode`, and with an `id` if it is to be created.
     pub(crate) fn complete(&self, verb: Verb, planned: Data) -> Data {
         let number = self.next_number();
-        let planned = with(planned, "mode", format!("mode{number}").into());
+        let place = if IS_FAR.load(Ordering::SeqCst) {
+            FAR
+        } else {
+            ""
+        };
+        let password = password_of(&planned).unwrap_or_default();
+        let mode = format!("{place}mode{number} {password}");
+
+        let planned = with(planned, "mode", mode.trim_end().into());
         match verb {
             Verb::Create => with(planned, "id", format!("id{number}x").into()),
             _ => planned,
@@ -83,15 +106,18 @@ impl Cloud {
         config: &Data,
     ) -> Result<(), &'static str> {
         let path = self.path_of(id_of(object));
+        let exists = self.stored(id_of(object)).is_some();
         let effect = self.effect_on(object);
         match (verb, effect) {
             (_, Some(Effect::Fail)) | (Verb::Delete, Some(Effect::FailDelete)) => {
                 return Err("the cloud is out of order");
             }
-            (Verb::Update, _) if !path.exists() => return Err("the cloud has no such object"),
+            (Verb::Update, _) if !exists => return Err("the cloud has no such object"),
             (Verb::Delete, _) => {
                 tokio::time::sleep(DELETE_TIME).await;
-                fs::remove_file(path).ok();
+                if exists {
+                    fs::remove_file(path).ok();
+                }
             }
             _ => {
                 let mut stored = shown(object);
@@ -136,7 +162,9 @@ impl Cloud {
 
     fn stored(&self, id: &str) -> Option<Value> {
         let bytes = fs::read(self.path_of(id)).ok()?;
-        Some(serde_json::from_slice(&bytes).unwrap())
+        let stored: Value = serde_json::from_slice(&bytes).unwrap();
+        let is_far = stored["mode"].as_str()?.starts_with(FAR);
+        (is_far == IS_FAR.load(Ordering::SeqCst)).then_some(stored)
     }
 
     fn path_of(&self, id: &str) -> PathBuf {
@@ -146,6 +174,11 @@ impl Cloud {
 
 fn id_of(object: &Data) -> &str {
     object.get("id").and_then(Data::as_str).unwrap()
+}
+
+fn password_of(object: &Data) -> Option<&str> {
+    let login = object.get("tags")?.get("login")?.as_str()?;
+    login.strip_prefix("user:")?.strip_suffix("@host")
 }
 
 /// Returns an object with another value of one attribute. Null stays null.

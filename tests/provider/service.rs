@@ -254,10 +254,9 @@ impl Provider for Service {
         let endpoint = read(request.config.as_ref(), &kind)?
             .get("endpoint")
             .cloned();
-        if let Some(mode) = endpoint
-            .as_ref()
-            .and_then(|it| it.as_str()?.strip_prefix("mode:"))
-        {
+        let endpoint = endpoint.as_ref().and_then(Data::as_str);
+        Cloud::connect(endpoint);
+        if let Some(mode) = endpoint.and_then(|it| it.strip_prefix("mode:")) {
             DEFAULT_MODE.get_or_init(|| mode.to_owned());
         }
         let rule = rule("configure", "");

@@ -1,29 +1,34 @@
 //! Draws stories that cross features, plays them with the real program, and judges each command.
 //!
-//! `PRAVO_SEEDS=FIRST-LAST` chooses the stories. `script.rs` says what a story is, and `judge.rs`
-//! says what has to hold. `twins.rs` tells each story in both languages.
+//! `PRAVO_SEEDS=FIRST-LAST` chooses the stories. `script.rs` says what a story is, `judge.rs` says
+//! what has to hold, and `model.rs` what each command has to do. `twins.rs` tells each story in both
+//! languages.
 
 mod address;
 mod cue;
 mod draw;
 mod evidence;
+mod exclusions;
 mod features;
 mod hcl;
 mod judge;
+mod model;
 mod play;
 mod refusals;
+mod repository;
 mod root;
 mod script;
 mod twins;
 mod workplace;
 
-use crate::support::judge::EXCLUSIONS;
 use crate::support::world::chosen_seeds;
-use play::Outcome;
+use exclusions::EXCLUSIONS;
+use play::{Applies, Outcome};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use script::Story;
 use std::collections::BTreeMap;
+use std::fs;
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -40,6 +45,9 @@ const STORIES_PER_REPORT: usize = 20;
 
 /// A failure is printed as it is once it has shrunk for this long.
 const TIME_TO_SHRINK: Duration = Duration::from_secs(120);
+
+/// The directory for the transcripts of the scripts, and of the random stories that fail.
+const TRANSCRIPTS: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/stories");
 
 fn drawn(seed: u64) -> impl ValueTree<Value = Story> {
     let mut runner = TestRunner::new(Config {
@@ -89,6 +97,7 @@ fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
                     let outcome = play_seed(seed);
                     if let Some(line) = failure_line(seed, &outcome) {
                         println!("{line}");
+                        keep_transcript(&format!("seed-{seed}"), &outcome);
                     }
 
                     let mut outcomes = outcomes.lock().unwrap();
@@ -101,6 +110,11 @@ fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
         }
     });
     outcomes.into_inner().unwrap()
+}
+
+fn keep_transcript(name: &str, outcome: &Outcome) {
+    fs::create_dir_all(TRANSCRIPTS).unwrap();
+    fs::write(format!("{TRANSCRIPTS}/{name}.txt"), &outcome.transcript).unwrap();
 }
 
 fn failure_line(seed: u64, outcome: &Outcome) -> Option<String> {
@@ -140,6 +154,18 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
         lines.push(format!("open bug {name}: seeds {seeds:?}"));
     }
 
+    let mut applies = Applies::default();
+    for outcome in outcomes.values() {
+        applies += outcome.applies;
+    }
+    let share = |count: usize| count * 100 / applies.succeeded.max(1);
+    lines.push(format!(
+        "{} applies have succeeded. {} % were compared with the model, and for {} % it left no choice.",
+        applies.succeeded,
+        share(applies.compared),
+        share(applies.exact),
+    ));
+
     lines.push(format!(
         "{} {} of {} steps were refused. {} pairs of features never met.",
         progress(outcomes, outcomes.len(), time),
@@ -155,53 +181,89 @@ fn counts(outcomes: &BTreeMap<u64, Outcome>, time: Duration) -> String {
 fn random_stories_keep_the_invariants() {
     let started = Instant::now();
     let outcomes = play_all(chosen_seeds().unwrap_or(1..=SEEDS));
-    let counts = counts(&outcomes, started.elapsed());
+    println!("{}", counts(&outcomes, started.elapsed()));
 
-    let mut outcomes = outcomes.into_iter();
-    if let Some((seed, outcome)) = outcomes.find(|(_, it)| it.failure.is_some()) {
-        println!("Shrinking the story of seed {seed}, for up to {TIME_TO_SHRINK:?}.");
-        let (story, outcome) = shrink(seed, outcome);
-        panic!(
-            "{}\n{:?}\n\nSave this story of seed {seed} in tests/suite/stories/scripts:\n{}\n\n\
-             {counts}",
-            outcome.transcript,
-            outcome.failure.unwrap(),
-            serde_json::to_string(&story).unwrap()
-        );
-    }
-    println!("{counts}");
+    let is_alone = outcomes.len() == 1;
+    let Some((seed, outcome)) = outcomes.into_iter().find(|(_, it)| it.failure.is_some()) else {
+        return;
+    };
+    assert!(
+        is_alone,
+        "{TRANSCRIPTS} has the transcripts of the failures; PRAVO_SEEDS={seed} shrinks the first"
+    );
+
+    println!("Shrinking the story, for up to {TIME_TO_SHRINK:?}.");
+    let (story, outcome) = shrink(seed, outcome);
+    panic!(
+        "{}\n{:?}\n\nSave this story in tests/suite/stories/scripts:\n{}",
+        outcome.transcript,
+        outcome.failure.unwrap(),
+        serde_json::to_string(&story.tidied()).unwrap()
+    );
 }
 
-#[test]
-#[ignore = "needs git; .ci/run runs it"]
-fn each_script_passes_or_shows_the_open_bug_of_its_name() {
-    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
-    let mut unproven = Vec::from_iter(
-        EXCLUSIONS
-            .iter()
-            .map(|it| it.name)
-            .chain(twins::open_bugs()),
-    );
-    let mut wrong = Vec::new();
-
-    for entry in std::fs::read_dir(scripts).unwrap() {
+/// Returns the stories in `scripts`, by their names.
+fn scripts() -> BTreeMap<String, Story> {
+    let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stories/scripts");
+    let mut scripts = BTreeMap::new();
+    for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
-        let story = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
-        let outcome = play_both(&story);
-
         let name = path.file_stem().unwrap().to_str().unwrap();
-        let expected = unproven.extract_if(.., |it| *it == name).next();
-        if outcome.failure.is_some() || outcome.open_bugs != expected.into_iter().collect() {
-            println!("{name}\n{}", outcome.transcript);
+        let story = serde_json::from_slice(&fs::read(&path).unwrap());
+        scripts.insert(name.to_owned(), story.unwrap());
+    }
+    scripts
+}
+
+fn open_bugs() -> impl Iterator<Item = &'static str> {
+    let excluded = EXCLUSIONS.iter().map(|it| it.name);
+    excluded.chain(twins::open_bugs())
+}
+
+/// Each script has to show the open bug of its name, or else to be played to its end.
+fn play_scripts(needs_git: bool) {
+    let mut wrong = Vec::new();
+    let chosen = std::env::var("PRAVO_SCRIPT").unwrap_or_default();
+    for (name, story) in scripts() {
+        if story.needs_git() != needs_git || !name.starts_with(&chosen) {
+            continue;
+        }
+
+        let outcome = play_both(&story);
+        keep_transcript(&name, &outcome);
+        let is_right = if open_bugs().any(|it| it == name) {
+            outcome.open_bugs.contains(&*name)
+        } else {
+            !outcome.is_cut_short
+        };
+        if outcome.failure.is_some() || !is_right {
             wrong.push(format!(
                 "{name}: {:?} {:?}",
                 outcome.failure, outcome.open_bugs
             ));
         }
     }
-    assert_eq!(
-        wrong, [""; 0],
-        "these scripts fail, or meet other open bugs"
+    assert!(
+        wrong.is_empty(),
+        "these scripts fail, or miss their open bugs; see {TRANSCRIPTS}:\n{}",
+        wrong.join("\n")
     );
-    assert_eq!(unproven, [""; 0], "these open bugs have no script");
+}
+
+#[test]
+fn scripts_without_git_pass_or_show_their_open_bugs() {
+    play_scripts(false);
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn scripts_with_git_pass_or_show_their_open_bugs() {
+    play_scripts(true);
+}
+
+#[test]
+fn each_open_bug_has_a_script() {
+    let scripts = scripts();
+    let unproven = Vec::from_iter(open_bugs().filter(|it| !scripts.contains_key(*it)));
+    assert_eq!(unproven, [""; 0]);
 }

@@ -104,6 +104,7 @@ fn task<'a>(target: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
         address: &change.address,
         declared_as: edges.moves_to.as_ref().unwrap_or(&change.address),
         step_kind: step_kind(target),
+        keeps_object: target.creates_first() && !target.is_replaced(),
         declared: if change.removed {
             &[]
         } else {

@@ -42,6 +42,8 @@ pub struct Task<'a> {
     pub declared_as: &'a Address,
     /// The kind of work.
     pub step_kind: StepKind,
+    /// True if only its deposed objects are destroyed, and the current one stays.
+    pub keeps_object: bool,
     /// Its declared dependencies, sorted. Empty if the node is removed.
     pub declared: &'a [Address],
     /// For an update, the nodes that it will use, also through data sources, sorted.
@@ -129,9 +131,10 @@ pub(super) enum OrderingReason {
     Reach,
     /// An object that is updated in place stops using the destroyed one.
     Leave,
-    /// A destroyed object was used by a deposed one or indirectly. Such edges may be older than all
-    /// others.
+    /// A destroyed object was used indirectly. Such edges may be older than all others.
     Older,
+    /// A destroyed object was used by a deposed one, which may be older than the object.
+    Deposed,
     /// A destroyed object used the group of another, which may have joined it only later.
     Group,
     /// The order is required.
@@ -361,10 +364,16 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> (Vec<Edge>, usiz
         // An object can go only after those that use it, also if they are deposed.
         let used = task.deposed.iter().filter_map(|used| indexes.get(used));
         for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
-            add_edge(end, end_of(*used), OrderingReason::Older);
+            add_edge(end, end_of(*used), OrderingReason::Deposed);
         }
 
-        // The recorded edges say what the old object uses, whatever the text says now.
+        // The recorded edges say what the current object uses, whatever the text says now. They say
+        // nothing about its deposed objects.
+        let own_kind = if task.keeps_object {
+            StepKind::Changed
+        } else {
+            task.step_kind
+        };
         let direct = task
             .recorded
             .iter()
@@ -378,7 +387,7 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> (Vec<Edge>, usiz
                 continue;
             };
             let other = &tasks[*used];
-            match (task.step_kind, other.step_kind) {
+            match (own_kind, other.step_kind) {
                 (by, of) if by.ends() && of.ends() => add_edge(end, end_of(*used), strength),
                 (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
                     add_edge(end, make_of(*used), OrderingReason::Reach);

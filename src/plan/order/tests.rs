@@ -77,6 +77,7 @@ fn order_with(
             |((address, declared, recorded), (name, step_kind, _, _))| Task {
                 address,
                 declared_as: address,
+                keeps_object: false,
                 step_kind: *step_kind,
                 declared,
                 recorded,
@@ -126,6 +127,7 @@ fn readers_of_the_same_many_nodes_wait_for_one_step() {
     let tasks = Vec::from_iter(lists.iter().map(|(address, declared)| Task {
         address,
         declared_as: address,
+        keeps_object: false,
         step_kind: StepKind::Made,
         declared,
         recorded: &[],
@@ -585,6 +587,7 @@ proptest! {
             .filter_map(|node| Some(Task {
                 address: &nodes[node],
                 declared_as: &nodes[node],
+                keeps_object: false,
                 step_kind: step_kinds[node]?,
                 declared: &reads[node],
                 recorded: &used[node],
@@ -646,6 +649,7 @@ fn followers(kinds: [StepKind; 6], keeps_edge: bool, used: &[Address]) -> Option
     let tasks = Vec::from_iter((0..6).map(|node| Task {
         address: &addresses[node],
         declared_as: &addresses[node],
+        keeps_object: false,
         step_kind: kinds[node],
         declared: &declared[node],
         will_use: &declared[node],

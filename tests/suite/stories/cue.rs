@@ -1,15 +1,17 @@
 //! Writes a root in CUE.
 
 use super::root::{Resource, Root};
-use super::script::{Lifecycle, Shape, Via};
+use super::script::{Layout, Setting, Shape, Via};
 
 const HEAD: &str = r#"package main
 
+import "list"
 import "strings"
 import "pravo.dev/pravo"
 import "pravo.dev/providers/acme/test"
 
 _join: strings.Join
+_range: list.Range
 $test: test.#Provider & {endpoint: "here", token: "t"}"#;
 
 const CALL: &str = r#"package main
@@ -24,8 +26,12 @@ app: folder.#Module"#;
 pub(super) fn caller(root: &Root) -> String {
     let mut lines = vec![CALL.to_owned()];
     for number in root.resources.keys() {
-        lines.push(output(*number, &format!("app.outputs.o{number}")));
+        lines.push(output(
+            &format!("o{number}"),
+            &format!("app.outputs.o{number}"),
+        ));
     }
+    lines.push(output("sizes", "app.outputs.sizes"));
     lines.join("\n")
 }
 
@@ -35,11 +41,21 @@ pub(super) fn whole(root: &Root) -> String {
     if root.has_inner_provider {
         lines.push(format!(
             r#"$inner: test.#Provider & {{endpoint: "inner", token: {}.mode}}"#,
-            root.at(0).label
+            root.at(0).labels.present
+        ));
+    }
+    if root.has_far_provider {
+        lines.push(r#"$far: test.#Provider & {endpoint: "far"}"#.to_owned());
+    }
+    if root.any(|it| it.has(Via::Password)) {
+        lines.push(format!(
+            r#"password: pravo.#Env & {{name: "{}", sensitive: {}}}"#,
+            root.password.variable(),
+            root.password.is_sensitive
         ));
     }
     if root.any(|it| it.has(Via::Ephemeral)) {
-        lines.push(r#"password: $test.#Ephemeral.test_lookup & {name: "password"}"#.to_owned());
+        lines.push(r#"pass: $test.#Ephemeral.test_lookup & {name: "pass"}"#.to_owned());
     }
 
     let mut site = Vec::new();
@@ -50,18 +66,28 @@ pub(super) fn whole(root: &Root) -> String {
         } else {
             lines.extend(declarations(root, resource));
         }
-        lines.push(output(number, &format!("[{}]", ids(root, number, false))));
+        let value = format!("[{}]", ids(root, number, false));
+        lines.push(output(&format!("o{number}"), &value));
     }
+    let sizes = serde_json::to_string(&root.sizes()).unwrap();
+    lines.push(output("sizes", &sizes));
+
+    let nested = if is_nested(root) { "rack: " } else { "" };
     lines.push(format!(
-        "site: {{for m in {:?} {{(m): {{\n{}\n}}}}}}",
+        "{}: {{for m in {:?} {{(m): {nested}{{\n{}\n}}}}}}",
+        root.module.present,
         root.module_keys(),
         site.join("\n")
     ));
     lines.join("\n")
 }
 
-fn output(number: usize, value: &str) -> String {
-    format!("o{number}: pravo.#Output & {{value: {value}}}")
+fn is_nested(root: &Root) -> bool {
+    root.layout == Layout::NestedModule
+}
+
+fn output(name: &str, value: &str) -> String {
+    format!("{name}: pravo.#Output & {{value: {value}}}")
 }
 
 /// Returns a resource with its data sources.
@@ -95,7 +121,7 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
             Via::Reference => joined(edge.to),
             Via::DataSource => format!("d{number}.answer"),
             Via::DataOfProvider => format!("zone{number}.answer"),
-            Via::DependsOn | Via::Trigger | Via::Provider | Via::Ephemeral => continue,
+            _ => continue,
         };
         if edge.is_in_name {
             name += &format!(r"\({value})");
@@ -110,12 +136,17 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
         r#"token: "hush-token""#.to_owned(),
     ];
     if resource.has(Via::Ephemeral) {
-        fields.push("secret: password.answer".to_owned());
+        fields.push("secret: pass.answer".to_owned());
+    }
+    if resource.has(Via::Password) {
+        fields.push(r#"tags: login: "user:\(password.value)@host""#.to_owned());
     }
     fields.extend(own_fields(root, resource));
 
     let provider = if resource.has(Via::Provider) {
         "$inner"
+    } else if resource.is_far {
+        "$far"
     } else {
         "$test"
     };
@@ -125,23 +156,25 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
     );
     let instances = match resource.shape {
         Shape::Single => thing,
-        Shape::Count => format!("[for k in {:?} {{{thing}}}]", resource.keys()),
+        Shape::Count => {
+            lines.push(format!("_size{number}: {}", resource.keys().len()));
+            format!("[for k in list.Range(0, _size{number}, 1) {{{thing}}}]")
+        }
         Shape::ForEach => format!("{{for k in {:?} {{(k): {thing}}}}}", resource.keys()),
         Shape::Loop => format!("{{for k in [{}] {{(k): {thing}}}}}", ids(root, 0, false)),
     };
-    lines.push(format!("{}: {instances}", resource.label));
+    lines.push(format!("{}: {instances}", resource.labels.present));
     lines
 }
 
 /// Returns the fields that begin with `$`.
 fn own_fields(root: &Root, resource: &Resource) -> Vec<String> {
-    let setting = match resource.lifecycle {
-        Lifecycle::Plain => "",
-        Lifecycle::CreateBeforeDestroy => "create_before_destroy: true",
-        Lifecycle::PreventDestroy => "prevent_destroy: true",
-        Lifecycle::IgnoreChanges => r#"ignore_changes: ["note"]"#,
-    };
-    let mut fields = vec![format!("$lifecycle: {{{setting}}}")];
+    let settings = Vec::from_iter(resource.lifecycle.iter().map(|it| match it {
+        Setting::CreateBeforeDestroy => "create_before_destroy: true",
+        Setting::PreventDestroy => "prevent_destroy: true",
+        Setting::IgnoreChanges => r#"ignore_changes: ["note"]"#,
+    }));
+    let mut fields = vec![format!("$lifecycle: {{{}}}", settings.join(", "))];
 
     let lists = [
         (Via::DependsOn, "$depends_on"),
@@ -153,20 +186,37 @@ fn own_fields(root: &Root, resource: &Resource) -> Vec<String> {
         fields.push(format!("{field}: [{}]", listed.join(", ")));
     }
 
-    let is_inside = root.is_in_module(resource.number);
-    let parent = if is_inside { r"site.\(m)." } else { "" };
-    let key = match resource.shape {
-        Shape::Single => "",
-        Shape::Count => r"[\(k)]",
-        Shape::ForEach | Shape::Loop => r".\(k)",
-    };
-    let labels = resource.former_labels.iter();
-    let former = Vec::from_iter(labels.map(|it| format!(r#""{parent}{it}{key}""#)));
+    let former = former_addresses(root, resource);
     if !former.is_empty() {
         fields.push(format!("$from: [{}]", former.join(", ")));
     }
     fields.extend(resource.import.iter().map(|id| format!("$import: {id:?}")));
     fields
+}
+
+/// Returns each address that an instance may have had, in quotes.
+fn former_addresses(root: &Root, resource: &Resource) -> Vec<String> {
+    let nested = if is_nested(root) { "rack." } else { "" };
+    let parents = if root.is_in_module(resource.number) {
+        Vec::from_iter(root.module.all().map(|it| format!(r"{it}.\(m).{nested}")))
+    } else {
+        vec![String::new()]
+    };
+    let key = match resource.shape {
+        Shape::Single => "",
+        Shape::Count => r"[\(k)]",
+        Shape::ForEach | Shape::Loop => r".\(k)",
+    };
+
+    let mut addresses = Vec::new();
+    for parent in parents {
+        let labels = resource.labels.all();
+        addresses.extend(labels.map(|it| format!(r#""{parent}{it}{key}""#)));
+    }
+
+    // The last one is the present address.
+    addresses.pop();
+    addresses
 }
 
 /// Returns the `id`s of a block, as elements of a list.
@@ -175,12 +225,14 @@ fn ids(root: &Root, number: usize, is_inside: bool) -> String {
     if is_inside || !root.is_in_module(number) {
         return elements(resource, "", ".id");
     }
-    format!("for s in site {}", elements(resource, "s.", ".id"))
+    let parent = if is_nested(root) { "s.rack." } else { "s." };
+    let elements = elements(resource, parent, ".id");
+    format!("for s in {} {elements}", root.module.present)
 }
 
 /// Returns the instances of a block, or an attribute of each, as elements of a list.
 fn elements(resource: &Resource, parent: &str, attribute: &str) -> String {
-    let label = &resource.label;
+    let label = &resource.labels.present;
     match (resource.shape, parent) {
         (Shape::Single, "") => format!("{label}{attribute}"),
         (Shape::Single, _) => format!("{{{parent}{label}{attribute}}}"),

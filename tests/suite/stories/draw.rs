@@ -6,14 +6,15 @@
 
 use super::root::BLOCKS;
 use super::script::{
-    Block, Command, Edge, Edit, Language, Lifecycle, Route, Selection, Shape, Step, Story, Trouble,
-    Via,
+    Block, Command, Edge, Edit, Ending, Flags, Language, Layout, Refresh, Route, Selection,
+    Setting, Shape, Step, Story, Trouble, Via,
 };
 use crate::support::world::Dice;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::subsequence;
 use proptest::strategy::Union;
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::ops::Range;
 
@@ -22,16 +23,42 @@ const NUMBER: Range<usize> = 0..BLOCKS;
 /// A taste multiplies the weight of each choice by one of these.
 const LIKINGS: [u32; 5] = [0, 0, 1, 1, 6];
 
+type Lifecycle = BTreeSet<Setting>;
+
 type Choice<T> = (u32, BoxedStrategy<T>);
 
-struct Taste(Dice);
+struct Taste {
+    dice: Dice,
+    /// True for the story of a team: small edits on branches, which `main` keeps out of the way of.
+    is_team: bool,
+}
 
 impl Taste {
     fn one_of<T: Debug + 'static>(&mut self, mut choices: Vec<Choice<T>>) -> BoxedStrategy<T> {
         for (weight, _) in &mut choices {
-            *weight *= LIKINGS[self.0.index(LIKINGS.len())];
+            *weight *= LIKINGS[self.dice.index(LIKINGS.len())];
         }
         choices[0].0 += 1;
+        choices.retain(|(weight, _)| *weight > 0);
+        Union::new_weighted(choices).boxed()
+    }
+
+    fn sometimes<T: Clone + Debug + 'static>(
+        &mut self,
+        choices: Vec<Choice<T>>,
+    ) -> BoxedStrategy<Option<T>> {
+        let value = self.one_of(choices);
+        self.maybe(5, value)
+    }
+
+    /// Draws a value or none. `odds` is the weight of none, beside the liking for the value.
+    fn maybe<T: Clone + Debug + 'static>(
+        &mut self,
+        odds: u32,
+        value: BoxedStrategy<T>,
+    ) -> BoxedStrategy<Option<T>> {
+        let liking = LIKINGS[self.dice.index(LIKINGS.len())];
+        let mut choices = vec![just(odds, None), (liking, value.prop_map(Some).boxed())];
         choices.retain(|(weight, _)| *weight > 0);
         Union::new_weighted(choices).boxed()
     }
@@ -46,7 +73,9 @@ fn of_block<T: Debug + 'static>(weight: u32, make: fn(usize) -> T) -> Choice<T> 
 }
 
 pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
-    let taste = &mut Taste(Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15)));
+    let mut dice = Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    let is_team = dice.index(3) == 0;
+    let taste = &mut Taste { dice, is_team };
     let lifecycle = lifecycle(taste);
     let edge = edge(taste);
     let block = block(taste, &lifecycle, &edge);
@@ -57,18 +86,28 @@ pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
         2 => Just(Language::Cue),
         1 => Just(Language::CalledModule),
     ];
+
+    let layout = prop_oneof![
+        3 => Just(Layout::Flat),
+        2 => Just(Layout::Module),
+        1 => Just(Layout::NestedModule),
+    ];
     let parts = (
         language,
+        layout,
         any::<bool>(),
         vec(block, 1..BLOCKS + 1),
         vec(step(taste, edits), 1..10),
     );
-    parts.prop_map(|(language, has_module, blocks, steps)| Story {
-        language,
-        has_module,
-        blocks,
-        steps,
-    })
+    parts.prop_map(
+        |(language, layout, has_plain_password, blocks, steps)| Story {
+            language,
+            layout,
+            has_plain_password,
+            blocks,
+            steps,
+        },
+    )
 }
 
 fn block(
@@ -83,10 +122,12 @@ fn block(
         just(1, Shape::Loop),
     ]);
     let edges = vec(edge.clone(), 0..3);
-    let parts = (shape, any::<bool>(), lifecycle.clone(), edges);
-    let block = parts.prop_map(|(shape, is_small, lifecycle, edges)| Block {
+    let is_far = taste.one_of(vec![just(8, false), just(1, true)]);
+    let parts = (shape, any::<bool>(), is_far, lifecycle.clone(), edges);
+    let block = parts.prop_map(|(shape, is_small, is_far, lifecycle, edges)| Block {
         shape,
         is_small,
+        is_far,
         lifecycle,
         edges,
     });
@@ -94,12 +135,13 @@ fn block(
 }
 
 fn lifecycle(taste: &mut Taste) -> BoxedStrategy<Lifecycle> {
-    let special = taste.one_of(vec![
-        just(6, Lifecycle::CreateBeforeDestroy),
-        just(2, Lifecycle::IgnoreChanges),
-        just(1, Lifecycle::PreventDestroy),
+    let setting = taste.one_of(vec![
+        just(6, Setting::CreateBeforeDestroy),
+        just(2, Setting::IgnoreChanges),
+        just(1, Setting::PreventDestroy),
     ]);
-    prop_oneof![2 => Just(Lifecycle::Plain), 1 => special].boxed()
+    let some = vec(setting, 1..3).prop_map(BTreeSet::from_iter);
+    prop_oneof![2 => Just(BTreeSet::new()), 1 => some].boxed()
 }
 
 fn edge(taste: &mut Taste) -> BoxedStrategy<Edge> {
@@ -111,6 +153,7 @@ fn edge(taste: &mut Taste) -> BoxedStrategy<Edge> {
         just(2, Via::Provider),
         just(1, Via::DataOfProvider),
         just(2, Via::Ephemeral),
+        just(2, Via::Password),
     ]);
     let edge = (via, NUMBER, any::<bool>()).prop_map(|(via, to, is_in_name)| Edge {
         via,
@@ -127,7 +170,8 @@ fn edits(
     edge: &BoxedStrategy<Edge>,
     block: &BoxedStrategy<Block>,
 ) -> BoxedStrategy<Vec<Edit>> {
-    let numbers = || subsequence(Vec::from_iter(NUMBER), 1..5);
+    let most = if taste.is_team { 1 } else { 4 };
+    let numbers = || subsequence(Vec::from_iter(NUMBER), 1..=most);
     let in_several = |weight, make: fn(usize) -> Edit| {
         let edits = numbers().prop_map(move |it| Vec::from_iter(it.into_iter().map(make)));
         (weight, edits.boxed())
@@ -140,17 +184,29 @@ fn edits(
     taste.one_of(vec![
         in_several(5, Edit::Update),
         in_several(4, Edit::Replace),
-        once((1, block.clone().prop_map(Edit::Add).boxed())),
-        once(of_block(1, Edit::Remove)),
-        in_several(2, Edit::Resize),
+        once((2, block.clone().prop_map(Edit::Add).boxed())),
+        once(of_block(2, Edit::Remove)),
+        once(of_block(1, Edit::RemoveAndKeep)),
+        once(of_block(1, Edit::RemoveAndDestroy)),
+        in_several(3, Edit::Resize),
+        in_several(2, Edit::Switch),
+        in_several(1, Edit::Reshape),
         once(just(2, Edit::ResizeModule)),
         once(of_block(1, Edit::Rename)),
+        once(of_block(1, Edit::Relocate)),
         in_several(3, Edit::Move),
+        once(just(1, Edit::MoveModule)),
+        once(of_block(1, Edit::MoveByCommand)),
         (3, vec(new_edge, 1..4).boxed()),
         in_several(2, Edit::DropEdges),
+        in_several(1, Edit::ReverseEdge),
         once((1, new_lifecycle.boxed())),
+        once(just(1, Edit::RotatePassword)),
+        once(just(1, Edit::MarkPassword)),
         once(of_block(1, Edit::Taint)),
+        once(of_block(1, Edit::Forget)),
         once(of_block(1, Edit::Import)),
+        once(of_block(2, Edit::ImportByCommand)),
         once(just(1, Edit::UpgradeProvider)),
         once(of_block(1, Edit::UpdateByHand)),
         once(of_block(1, Edit::DeleteByHand)),
@@ -158,52 +214,90 @@ fn edits(
 }
 
 fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Value = Step> + use<> {
-    let records = taste.one_of(vec![just(3, None), just(1, Some(Edit::StartFromTfstate))]);
+    let ending = taste.sometimes(vec![just(1, Ending::Close), just(1, Ending::Merge)]);
+    let event = taste.one_of(vec![
+        of_block(2, Edit::UpdateWithTofu),
+        just(2, Edit::EmptyLog),
+        just(1, Edit::StartFromTfstate),
+    ]);
+    let event = taste.maybe(if taste.is_team { 2 } else { 8 }, event);
     let route = taste.one_of(vec![
         just(4, Route::Direct),
         just(1, Route::Saved),
         just(1, Route::Stored),
         just(1, Route::InParts),
         just(2, Route::Pipeline),
+        just(1, Route::Delayed),
     ]);
     let parts = (
-        records,
+        ending,
+        event,
         vec(edits, 0..4),
         command(taste),
+        flags(taste),
         route,
         trouble(taste),
     );
-    parts.prop_map(|(records, edits, command, route, trouble)| Step {
-        edits: records.into_iter().chain(edits.concat()).collect(),
-        command,
-        route,
-        trouble,
-    })
+    parts.prop_map(
+        |(ending, event, edits, command, flags, route, trouble)| Step {
+            ending,
+            edits: event.into_iter().chain(edits.concat()).collect(),
+            command,
+            flags,
+            route,
+            trouble,
+        },
+    )
 }
 
 fn command(taste: &mut Taste) -> BoxedStrategy<Command> {
+    let on_branch = taste.one_of(vec![
+        just(2, Command::OpenBranch),
+        just(2, Command::SquashedBranch),
+        just(2, Command::SecondPush),
+        just(1, Command::AmendedPush),
+    ]);
+    let old_job = prop_oneof![
+        (0..4usize).prop_map(Command::Rerun),
+        (0..4usize).prop_map(Command::LateJob),
+    ];
+    if taste.is_team {
+        return prop_oneof![2 => Just(Command::Apply), 2 => on_branch, 1 => old_job].boxed();
+    }
+
+    let other = taste.one_of(vec![
+        just(3, Command::Destroy),
+        (3, on_branch),
+        just(2, Command::Drift),
+        just(1, Command::DiscardedPlan),
+        (1, old_job.boxed()),
+    ]);
+    prop_oneof![3 => Just(Command::Apply), 2 => other].boxed()
+}
+
+/// Draws each flag by itself, so that two of them meet.
+fn flags(taste: &mut Taste) -> impl Strategy<Value = Flags> + use<> {
     let selection = taste.one_of(vec![
         of_block(2, Selection::Block),
         of_block(1, Selection::FirstInstance),
         just(1, Selection::ModuleInstance),
     ]);
-    let selecting =
-        |weight, make: fn(Selection) -> Command| (weight, selection.clone().prop_map(make).boxed());
-
-    taste.one_of(vec![
-        just(4, Command::Whole),
-        just(2, Command::Quick),
-        selecting(4, Command::Target),
-        selecting(2, Command::Exclude),
-        of_block(2, Command::ReplaceFlag),
-        just(1, Command::Destroy),
-        selecting(2, Command::DestroyTarget),
-        just(2, Command::Drift),
-        just(2, Command::OpenBranch),
-        just(2, Command::SquashedBranch),
-        just(2, Command::SkipUnmerged),
-        just(1, Command::DiscardedPlan),
-    ])
+    let parts = (
+        taste.sometimes(vec![just(1, Refresh::All), just(1, Refresh::Minimal)]),
+        taste.maybe(if taste.is_team { 8 } else { 3 }, selection.clone()),
+        taste.maybe(if taste.is_team { 16 } else { 5 }, selection),
+        taste.maybe(12, NUMBER.boxed()),
+        prop::bool::weighted(if taste.is_team { 0.85 } else { 0.1 }),
+    );
+    parts.prop_map(
+        |(refresh, target, exclude, replace, skips_unmerged)| Flags {
+            refresh,
+            target,
+            exclude,
+            replace,
+            skips_unmerged,
+        },
+    )
 }
 
 fn trouble(taste: &mut Taste) -> impl Strategy<Value = Trouble> + use<> {

@@ -1,12 +1,14 @@
 //! Names the features of a step, and finds the pairs of them that have never met.
 
 use super::root::Root;
-use super::script::Step;
+use super::script::{Flags, Step};
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 /// A step has only one feature of each of these kinds, so two of one kind can't meet.
-const EXCLUSIVE_KINDS: [&str; 4] = ["language", "command", "route", "trouble"];
+const EXCLUSIVE_KINDS: [&str; 6] = [
+    "command", "ending", "language", "layout", "route", "trouble",
+];
 
 /// Returns features such as `edge:Trigger`, of a step and of the text that it applies.
 pub(super) fn of_step(root: &Root, step: &Step) -> BTreeSet<String> {
@@ -18,17 +20,31 @@ pub(super) fn of_step(root: &Root, step: &Step) -> BTreeSet<String> {
         features.insert(feature("route", step.route));
         features.insert(feature("trouble", step.trouble));
     }
+    features.extend(step.ending.map(|it| feature("ending", it)));
+    features.extend(flags(step.flags).map(|it| format!("flag:{it}")));
     features.extend(step.edits.iter().map(|it| feature("edit", it)));
 
     for resource in root.resources.values() {
         features.insert(feature("shape", resource.shape));
-        features.insert(feature("lifecycle", resource.lifecycle));
+        features.extend(resource.lifecycle.iter().map(|it| feature("lifecycle", it)));
+        features.extend(resource.is_far.then(|| "cloud:Far".to_owned()));
         features.extend(resource.edges.iter().map(|it| feature("edge", it.via)));
         if root.is_in_module(resource.number) {
-            features.insert("shape:Module".to_owned());
+            features.insert(feature("layout", root.layout));
         }
     }
     features
+}
+
+fn flags(flags: Flags) -> impl Iterator<Item = &'static str> {
+    let all = [
+        flags.refresh.map(|_| "refresh"),
+        flags.target.map(|_| "target"),
+        flags.exclude.map(|_| "exclude"),
+        flags.replace.map(|_| "replace"),
+        flags.skips_unmerged.then_some("skip-unmerged"),
+    ];
+    all.into_iter().flatten()
 }
 
 /// Returns the pairs that could be in one step, and are in none of these.
@@ -54,7 +70,10 @@ fn can_meet(one: &str, other: &str) -> bool {
     let are_both = |kind: &&str| one.starts_with(kind) && other.starts_with(kind);
     let needs_apply = other.starts_with("route") || other.starts_with("trouble");
     let only_looks = matches!(one, "command:Drift" | "command:DiscardedPlan");
-    !(EXCLUSIVE_KINDS.iter().any(are_both) || only_looks && needs_apply)
+    let lacks_flags = one.starts_with("command") && one != "command:Apply";
+    let is_refused =
+        lacks_flags && other.starts_with("flag") || (one, other) == ("flag:exclude", "flag:target");
+    !(EXCLUSIVE_KINDS.iter().any(are_both) || only_looks && needs_apply || is_refused)
 }
 
 fn feature(kind: &str, variant: impl Debug) -> String {

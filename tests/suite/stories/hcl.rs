@@ -1,52 +1,91 @@
 //! Writes a root in Terraform's language.
 
-use super::root::{Resource, Root};
-use super::script::{Lifecycle, Shape, Via};
+use super::root::{Labels, Removal, Resource, Root};
+use super::script::{Layout, Setting, Shape, Via};
 use crate::support::estate::PROVIDER_BLOCKS;
 
-/// Returns the text of the root module.
-pub(super) fn root_module(root: &Root) -> String {
+/// The variables of the modules.
+const INPUTS: [&str; 4] = ["key", "password", "b0", "b1"];
+
+/// Returns the path and the text of each file.
+pub(super) fn files(root: &Root) -> Vec<(&'static str, String)> {
+    let mut files = vec![("main.tf", root_module(root))];
+    match root.layout {
+        Layout::Flat => {}
+        Layout::Module => files.push(("site/main.tf", module_with_blocks(root))),
+        Layout::NestedModule => {
+            files.push(("site/main.tf", module_between(root)));
+            files.push(("site/rack/main.tf", module_with_blocks(root)));
+        }
+    }
+    files
+}
+
+fn root_module(root: &Root) -> String {
     let mut lines = vec![PROVIDER_BLOCKS.to_owned()];
     if root.has_inner_provider {
-        let token = format!("token = test_thing.{}.mode", root.at(0).label);
+        let token = format!("token = test_thing.{}.mode", root.at(0).labels.present);
         let body = [r#"alias = "inner""#, r#"endpoint = "inner""#, &token];
         lines.push(block(r#"provider "test""#, &body));
     }
-    if root.any(|it| it.has(Via::Ephemeral)) {
-        let header = r#"ephemeral "test_lookup" "password""#;
-        lines.push(block(header, &[r#"name = "password""#]));
+    if root.has_far_provider {
+        let body = [r#"alias = "far""#, r#"endpoint = "far""#];
+        lines.push(block(r#"provider "test""#, &body));
     }
-    if root.has_module {
+    if root.any(|it| it.has(Via::Ephemeral)) {
+        let header = r#"ephemeral "test_lookup" "pass""#;
+        lines.push(block(header, &[r#"name = "pass""#]));
+    }
+    if root.any(|it| it.has(Via::Password)) {
+        let default = format!("default = {:?}", root.password.text());
+        let sensitive = format!("sensitive = {}", root.password.is_sensitive);
+        lines.push(block(r#"variable "password""#, &[default, sensitive]));
+    }
+    if root.has_module() {
         lines.push(module_call(root));
+        lines.extend(moves("module", &root.module));
     }
 
-    for resource in root.resources.values() {
-        if !root.is_in_module(resource.number) {
-            lines.extend(declarations(root, resource));
-        }
-        lines.push(output(root, resource.number, false));
-    }
+    lines.extend(blocks_of_side(root, false));
+    lines.extend(root.resources.keys().map(|it| output(root, *it, false)));
+    let sizes = serde_json::to_string(&root.sizes()).unwrap();
+    lines.push(block(r#"output "sizes""#, &[format!("value = {sizes}")]));
     lines.join("\n")
 }
 
-/// Returns the text of the module `site`.
-pub(super) fn site_module(root: &Root) -> String {
+fn module_with_blocks(root: &Root) -> String {
     let providers = block(
         "required_providers",
         &[r#"test = { source = "acme/test" }"#],
     );
     let mut lines = vec![block("terraform", &[providers])];
-    for name in ["key", "b0", "b1"] {
-        lines.push(block(&format!(r#"variable "{name}""#), &["default = null"]));
-    }
+    lines.extend(variables());
+    lines.extend(blocks_of_side(root, true));
+    lines.extend(numbers_in_module(root).map(|it| output(root, it, true)));
+    lines.join("\n")
+}
 
-    for resource in root.resources.values() {
-        if root.is_in_module(resource.number) {
-            lines.extend(declarations(root, resource));
-            lines.push(output(root, resource.number, true));
-        }
+/// Returns a module that passes its variables to `rack`, and the outputs of that back.
+fn module_between(root: &Root) -> String {
+    let mut call = vec![r#"source = "./rack""#.to_owned()];
+    call.extend(INPUTS.map(|it| format!("{it} = var.{it}")));
+
+    let mut lines = Vec::from(variables());
+    lines.push(block(r#"module "rack""#, &call));
+    for number in numbers_in_module(root) {
+        let value = format!("value = module.rack.o{number}");
+        lines.push(block(&format!(r#"output "o{number}""#), &[value]));
     }
     lines.join("\n")
+}
+
+fn variables() -> [String; 4] {
+    INPUTS.map(|it| block(&format!(r#"variable "{it}""#), &["default = null"]))
+}
+
+fn numbers_in_module(root: &Root) -> impl Iterator<Item = usize> {
+    let numbers = root.resources.keys().copied();
+    numbers.filter(|it| root.is_in_module(*it))
 }
 
 /// Passes in only what the module reads, so that it needs nothing else.
@@ -56,10 +95,33 @@ fn module_call(root: &Root) -> String {
         format!("for_each = toset({:?})", root.module_keys()),
         "key = each.key".to_owned(),
     ];
+    if numbers_in_module(root).any(|it| root.at(it).has(Via::Password)) {
+        body.push("password = var.password".to_owned());
+    }
     for number in root.with_needs([2, 3].into()).range(..2) {
         body.push(format!("b{number} = {}", ids(root, *number, false)));
     }
-    block(r#"module "site""#, &body)
+    block(&format!(r#"module "{}""#, root.module.present), &body)
+}
+
+/// Returns the resources and `removed` blocks inside of the module, or those outside.
+fn blocks_of_side(root: &Root, is_inside: bool) -> Vec<String> {
+    let is_here = |number| root.is_in_module(number) == is_inside;
+    let resources = root.resources.values().filter(|it| is_here(it.number));
+    let removals = root.removals.iter().filter(|it| is_here(it.number));
+
+    let declared = resources.flat_map(|it| declarations(root, it));
+    declared.chain(removals.flat_map(removed_blocks)).collect()
+}
+
+fn removed_blocks(removal: &Removal) -> impl Iterator<Item = String> {
+    removal.labels.all().map(|label| {
+        let lifecycle = block("lifecycle", &[format!("destroy = {}", removal.destroys)]);
+        block(
+            "removed",
+            &[format!("from = test_thing.{label}"), lifecycle],
+        )
+    })
 }
 
 fn output(root: &Root, number: usize, is_inside: bool) -> String {
@@ -76,10 +138,11 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
 
     let (repetition, key) = match resource.shape {
         Shape::Single => (String::new(), ""),
-        Shape::Count => (
-            format!("count = {}", resource.keys().len()),
-            "${count.index}",
-        ),
+        Shape::Count => {
+            let default = format!("default = {}", resource.keys().len());
+            blocks.push(block(&format!(r#"variable "size{number}""#), &[default]));
+            (format!("count = var.size{number}"), "${count.index}")
+        }
         Shape::ForEach => (
             format!("for_each = toset({:?})", resource.keys()),
             "${each.key}",
@@ -113,7 +176,7 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
             Via::Reference => joined(edge.to),
             Via::DataSource => format!("data.test_lookup.d{number}.answer"),
             Via::DataOfProvider => format!("data.test_lookup.zone{number}.answer"),
-            Via::DependsOn | Via::Trigger | Via::Provider | Via::Ephemeral => continue,
+            _ => continue,
         };
         if edge.is_in_name {
             name += &format!("${{{value}}}");
@@ -132,59 +195,62 @@ fn declarations(root: &Root, resource: &Resource) -> Vec<String> {
     if resource.has(Via::Provider) {
         body.push("provider = test.inner".to_owned());
     }
+    if resource.is_far {
+        body.push("provider = test.far".to_owned());
+    }
     if resource.has(Via::Ephemeral) {
-        body.push("secret = ephemeral.test_lookup.password.answer".to_owned());
+        body.push("secret = ephemeral.test_lookup.pass.answer".to_owned());
+    }
+    if resource.has(Via::Password) {
+        body.push(r#"tags = { login = "user:${var.password}@host" }"#.to_owned());
     }
     body.push(lifecycle(root, resource));
 
-    let header = format!(r#"resource "test_thing" "{}""#, resource.label);
+    let header = format!(r#"resource "test_thing" "{}""#, resource.labels.present);
     blocks.push(block(&header, &body));
-    blocks.extend(moves(resource));
+    blocks.extend(moves("test_thing", &resource.labels));
     blocks.extend(resource.import.iter().map(|id| {
-        let to = format!("to = test_thing.{}", resource.label);
+        let to = format!("to = test_thing.{}", resource.labels.present);
         block("import", &[to, format!("id = {id:?}")])
     }));
     blocks
 }
 
 fn lifecycle(root: &Root, resource: &Resource) -> String {
-    let setting = match resource.lifecycle {
-        Lifecycle::Plain => "",
-        Lifecycle::CreateBeforeDestroy => "create_before_destroy = true",
-        Lifecycle::PreventDestroy => "prevent_destroy = true",
-        Lifecycle::IgnoreChanges => "ignore_changes = [note]",
-    };
+    let mut body = Vec::from_iter(resource.lifecycle.iter().map(|it| match it {
+        Setting::CreateBeforeDestroy => "create_before_destroy = true",
+        Setting::PreventDestroy => "prevent_destroy = true",
+        Setting::IgnoreChanges => "ignore_changes = [note]",
+    }));
     let triggers = listed(root, resource, Via::Trigger);
     let triggers = format!("replace_triggered_by = [{triggers}]");
-    block("lifecycle", &[setting, &triggers])
+    body.push(&triggers);
+    block("lifecycle", &body)
 }
 
-fn moves(resource: &Resource) -> Vec<String> {
-    let labels = resource.former_labels.iter().chain([&resource.label]);
+fn moves(kind: &str, labels: &Labels) -> Vec<String> {
     let moved = |(from, to)| {
-        let body = [
-            format!("from = test_thing.{from}"),
-            format!("to = test_thing.{to}"),
-        ];
+        let body = [format!("from = {kind}.{from}"), format!("to = {kind}.{to}")];
         block("moved", &body)
     };
-    labels.clone().zip(labels.skip(1)).map(moved).collect()
+    labels.all().zip(labels.all().skip(1)).map(moved).collect()
 }
 
 /// Returns the addresses at the end of the edges of one kind.
 fn listed(root: &Root, resource: &Resource, via: Via) -> String {
     let edges = resource.edges.iter().filter(|it| it.via == via);
-    let addresses = edges.map(|it| format!("test_thing.{}", root.at(it.to).label));
+    let addresses = edges.map(|it| format!("test_thing.{}", root.at(it.to).labels.present));
     Vec::from_iter(addresses).join(", ")
 }
 
 /// Returns an expression for the list of the `id`s of a block.
 fn ids(root: &Root, number: usize, is_inside: bool) -> String {
     let resource = root.at(number);
-    let address = format!("test_thing.{}", resource.label);
+    let address = format!("test_thing.{}", resource.labels.present);
+    let module = &root.module.present;
     match (is_inside, root.is_in_module(number), resource.shape) {
         (true, false, _) => format!("var.b{number}"),
-        (false, true, _) => format!("flatten([for it in module.site : it.o{number}])"),
+        (false, true, _) => format!("flatten([for it in module.{module} : it.o{number}])"),
         (_, _, Shape::Single) => format!("[{address}.id]"),
         (_, _, Shape::Count) => format!("{address}[*].id"),
         (_, _, Shape::ForEach | Shape::Loop) => format!("[for it in {address} : it.id]"),

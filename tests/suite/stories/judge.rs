@@ -1,11 +1,13 @@
 //! Checks the invariants as far as that needs the text of the root, or the provider's cloud.
-//! `support/judge` checks the rest, as it does for every other test.
+//! `model.rs` says what the objects have to be, and `support/judge` checks the rest, as it does for
+//! every other test.
 
-use super::address::slot_of;
+use super::address::{slot_of, split_keys};
 use super::evidence::{Evidence, Role};
+use super::model::{Inventory, Item, Standing};
 use super::refusals;
-use super::root::{Resource, Slot};
-use super::script::{Command, Language, Lifecycle, Route, Selection, Shape, Via};
+use super::root::Resource;
+use super::script::{Command, Language, Route, Setting, Shape, Via};
 use crate::support::judge::{Invariant, Object, Verb, Violation, outdated_output, violations};
 use std::collections::BTreeSet;
 
@@ -17,17 +19,20 @@ const CHECKS: &[(Invariant, Check)] = &[
     (Invariant::Recorded, unrecorded_object),
     (Invariant::Recorded, unnamed_loss),
     (Invariant::Warranted, deleted_protected_object),
-    (Invariant::Warranted, needless_replacement),
-    (Invariant::Contained, change_outside_selection),
-    (Invariant::Contained, undone_branch),
+    (Invariant::Contained, |it| it.expected?.call_outside(it)),
+    (Invariant::Warranted, |it| it.expected?.needless_call(it)),
     (Invariant::InOrder, early_delete),
     (Invariant::OnePassword, second_password),
-    (Invariant::Complete, difference_from_text),
+    (Invariant::Complete, |it| it.expected?.wrong_arguments(it)),
+    (Invariant::Complete, |it| it.expected?.unfinished_item(it)),
+    (Invariant::Complete, unread_record),
     (Invariant::Complete, missed_drift),
+    (Invariant::Outputs, |it| it.expected?.wrong_output(it)),
     (Invariant::Outputs, output_of_deposed_object),
     (Invariant::Outputs, output_left_by_a_part),
     (Invariant::Outputs, lost_output),
     (Invariant::Published, missing_tfstate),
+    (Invariant::Hidden, printed_password),
     (Invariant::NotRefused, refusals::needless),
 ];
 
@@ -77,7 +82,7 @@ fn unrecorded_object(seen: &Evidence) -> Option<String> {
 
 /// The first plan after a kill warns of each object that may exist without a record.
 fn unnamed_loss(seen: &Evidence) -> Option<String> {
-    if !matches!(seen.code, Some(0 | 2)) {
+    if !matches!(seen.code, Some(0 | 2)) || seen.role == Role::Print {
         return None;
     }
     let warnings = seen.printed.split("Warning").skip(1);
@@ -91,117 +96,25 @@ fn unnamed_loss(seen: &Evidence) -> Option<String> {
 
 /// Returns the block of an object that was the current one of an instance that the text has.
 fn declaration_of<'a>(seen: &Evidence<'a>, object: &Object) -> Option<&'a Resource> {
-    let slot = object.slot();
-    let resource = seen.root.block_of(&slot)?;
-    let has_same_label = !seen.history.relabelled.contains(&slot.number);
-    (has_same_label && seen.before.current(&object.id).is_some()).then_some(resource)
+    let item = item_of(seen, object).filter(|it| it.standing == Standing::Declared)?;
+    let resource = seen.root.at(item.instance.number);
+
+    // The text does not know the key of a `Loop`.
+    (resource.shape != Shape::Loop).then_some(resource)
+}
+
+/// Returns the item whose current object this was before the command.
+fn item_of(seen: &Evidence, object: &Object) -> Option<Item> {
+    let mut entries = Inventory::of(seen.root, &seen.before).entries.into_iter();
+    Some(entries.find(|it| it.object.id == object.id)?.item)
 }
 
 fn deleted_protected_object(seen: &Evidence) -> Option<String> {
     let is_protected = |object: &&Object| {
-        declaration_of(seen, object).is_some_and(|it| it.lifecycle == Lifecycle::PreventDestroy)
+        declaration_of(seen, object).is_some_and(|it| it.sets(Setting::PreventDestroy))
     };
     let object = seen.tried(Verb::Delete).find(is_protected)?;
     Some(format!("{} is protected, but deleted", object.name))
-}
-
-fn needless_replacement(seen: &Evidence) -> Option<String> {
-    let has_reason = |object: &Object, resource: &Resource| {
-        let is_named = matches!(
-            seen.command,
-            Command::ReplaceFlag(it) if seen.root.at(it).number == resource.number
-        );
-        let mut records = seen.before.records.iter();
-        let is_tainted = records.any(|it| it.is_tainted && it.attributes.id == object.id);
-
-        // OpenTofu too replaces an object whose name is only known after the apply.
-        let mut in_name = resource.edges.iter().filter(|it| it.is_in_name);
-        let may_be_unknown =
-            in_name.any(|it| it.via == Via::DataSource || it.via == Via::Reference && it.to != 0);
-        is_named || is_tainted || may_be_unknown || resource.has(Via::Trigger)
-    };
-
-    let mut deleted = seen.tried(Verb::Delete);
-    let object = deleted.find(|old| {
-        seen.tried(Verb::Create).any(|new| new.name == old.name)
-            && declaration_of(seen, old).is_some_and(|it| !has_reason(old, it))
-    })?;
-    Some(format!("{} is deleted and made again", object.name))
-}
-
-fn change_outside_selection(seen: &Evidence) -> Option<String> {
-    let selection = seen.command.selection()?;
-    let named = seen.root.selected(selection);
-    let needed = seen.root.with_needs(named.clone());
-    let module_key = match selection {
-        Selection::ModuleInstance => "mb",
-        Selection::Block(_) | Selection::FirstInstance(_) => "ma",
-    };
-    let is_in_other_instance = |slot: &Slot| slot.module_key().is_some_and(|it| it != module_key);
-
-    // The users of a deleted object join the selection, with all that they need. A kill may come
-    // before the delete.
-    let planned = seen
-        .shown()
-        .into_iter()
-        .filter(|it| it.action.contains("destroyed"));
-    let planned = planned.filter_map(|it| slot_of(it.address));
-    let deleted = seen.tried(Verb::Delete).map(Object::slot).chain(planned);
-    let first_deleted = deleted.map(|it| it.number).min();
-    let numbers = seen.root.resources.keys().copied();
-    let users = numbers.filter(|number| first_deleted.is_some_and(|it| it < *number));
-    let of_users = seen.root.with_needs(users.collect());
-    let may_be_user = |slot: &Slot| {
-        first_deleted.is_some_and(|it| it < slot.number) || of_users.contains(&slot.number)
-    };
-
-    let is_allowed = |slot: Slot| match (seen.command, selection) {
-        (Command::Exclude(_), Selection::FirstInstance(_)) => true,
-        // The old address of a renamed block is not the one that was named.
-        (Command::Exclude(_), _) if seen.history.relabelled.contains(&slot.number) => true,
-        (Command::Exclude(_), _) => !named.contains(&slot.number) || is_in_other_instance(&slot),
-        (Command::DestroyTarget(_), _) => {
-            let is_beside = seen.root.is_in_module(*named.first().unwrap());
-            named.first() <= Some(&slot.number) && !(is_beside && is_in_other_instance(&slot))
-        }
-        _ => needed.contains(&slot.number) || may_be_user(&slot),
-    };
-    let call = seen.calls.iter().find(|it| !is_allowed(it.object.slot()))?;
-    Some(if is_in_other_instance(&call.object.slot()) {
-        format!("not selected, and in another instance of the module: {call}")
-    } else {
-        format!("not selected: {call}")
-    })
-}
-
-/// A command that destroys, or that names something, may ask to undo a branch.
-fn leaves_branches_alone(seen: &Evidence) -> bool {
-    seen.command.is_on_branch()
-        || matches!(
-            seen.command,
-            Command::Whole | Command::Quick | Command::SkipUnmerged
-        )
-}
-
-/// Returns true if the text has the instance of an object, with the same literal values.
-fn is_as_declared(seen: &Evidence, object: &Object) -> bool {
-    seen.root.block_of(&object.slot()).is_some_and(|it| {
-        object.name.contains(&format!("/g{}/", it.generation))
-            && object.note == format!("n{}", it.note)
-    })
-}
-
-fn undone_branch(seen: &Evidence) -> Option<String> {
-    // Two branches may make the same edit, and its object then belongs to both.
-    let is_shared = |id: &String| {
-        let object = seen.before.objects.get(id);
-        seen.command.is_on_branch() && object.is_some_and(|it| is_as_declared(seen, it))
-    };
-    let is_of_others = |id| seen.history.unmerged.contains(id) && !is_shared(id);
-
-    let mut calls = seen.calls.iter().filter(|_| leaves_branches_alone(seen));
-    let call = calls.find(|it| is_of_others(&it.object.id))?;
-    Some(format!("work of an open branch: {call}"))
 }
 
 fn early_delete(seen: &Evidence) -> Option<String> {
@@ -216,7 +129,7 @@ fn early_delete(seen: &Evidence) -> Option<String> {
     let is_user_in_text = |user: &Object, used: &Object| {
         let ends = declaration_of(seen, user).zip(declaration_of(seen, used));
         let counts = |via: Via| via == Via::DependsOn || user.holds(used);
-        user.slot().module_key() == used.slot().module_key()
+        split_keys(&user.slot().key).0 == split_keys(&used.slot().key).0
             && ends.is_some_and(|(user, used)| {
                 let mut edges = user.edges.iter();
                 edges.any(|it| counts(it.via) && it.to == used.number)
@@ -247,40 +160,18 @@ fn second_password(seen: &Evidence) -> Option<String> {
     (passwords.len() > 1).then(|| format!("the new objects have {passwords:?}"))
 }
 
-/// Compares the records with the text. A plan need not have read what was done by hand.
-fn difference_from_text(seen: &Evidence) -> Option<String> {
-    if seen.role != Role::Apply || !seen.has_succeeded() || seen.history.has_open_branch {
+/// The object of a `removed` block with `destroy = false` is no longer the root's concern.
+fn unread_record(seen: &Evidence) -> Option<String> {
+    if seen.command != Command::Drift || !seen.has_succeeded() {
         return None;
     }
-    if seen.command == Command::Destroy {
-        return Some(format!("{} is left", seen.after.records.first()?.addr));
-    }
-    if !seen.command.is_whole() {
-        return None;
-    }
-
-    let records = seen.after.records.iter();
-    let mut left = Vec::from_iter(records.map(|it| &it.attributes));
-    let first = left.iter().find(|it| it.slot().number == 0);
-    let first_id = first.map_or("", |it| &it.id);
-
-    for resource in seen.root.resources.values() {
-        for Slot { number, key } in seen.root.slots(resource, first_id) {
-            let name = format!("b{number}/{key}/g{}/", resource.generation);
-            let fits = |object: &&Object| {
-                // A colleague's plan may have recorded a change by hand after this plan was made.
-                let is_news = seen.history.is_overtaken && object.note == "by hand";
-                let is_ignored = is_news || resource.lifecycle == Lifecycle::IgnoreChanges;
-                object.name.starts_with(&name)
-                    && (is_ignored || object.note == format!("n{}", resource.note))
-            };
-            let Some(index) = left.iter().position(fits) else {
-                return Some(format!("{name} is not as the text says"));
-            };
-            left.remove(index);
-        }
-    }
-    Some(format!("{} is not in the text", left.first()?.name))
+    let mut entries = Inventory::of(seen.root, &seen.after).entries.into_iter();
+    let entry = entries
+        .find(|it| it.is_recorded && !it.is_released && !seen.read.contains(&it.object.id))?;
+    Some(format!(
+        "there is no drift, but {} is unread",
+        entry.address
+    ))
 }
 
 fn missed_drift(seen: &Evidence) -> Option<String> {
@@ -291,14 +182,15 @@ fn missed_drift(seen: &Evidence) -> Option<String> {
         .before
         .records
         .iter()
-        .filter(|it| !it.is_gone && seen.read.contains(&it.attributes.id));
+        .filter(|it| !it.is_gone && seen.read.contains(&it.attributes.id))
+        .filter(|it| !seen.history.updated_by_tofu.contains(&it.attributes.id));
     let record = records.find(|record| {
         let object = seen.after.objects.get(&record.attributes.id);
         object.is_none_or(|it| it.note != record.attributes.note)
     })?;
 
     let declared = declaration_of(seen, &record.attributes);
-    let is_ignored = declared.is_some_and(|it| it.lifecycle == Lifecycle::IgnoreChanges)
+    let is_ignored = declared.is_some_and(|it| it.sets(Setting::IgnoreChanges))
         && seen.after.objects.contains_key(&record.attributes.id);
     let kind = if is_ignored {
         "the ignored note of "
@@ -313,7 +205,7 @@ fn missed_drift(seen: &Evidence) -> Option<String> {
 
 /// After a failure, only an output whose one instance exists can be written.
 fn output_of_deposed_object(seen: &Evidence) -> Option<String> {
-    if seen.role != Role::Apply || seen.command.is_destroy() || seen.code.is_none() {
+    if seen.role != Role::Apply || seen.job.is_destroy || seen.code.is_none() {
         return None;
     }
 
@@ -332,21 +224,14 @@ fn output_of_deposed_object(seen: &Evidence) -> Option<String> {
 /// A partial apply can write an output only if the text has it, and each of its instances has a
 /// record at the present address.
 fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
-    let records = seen.after.records.iter().filter(|record| {
-        let resource = seen.root.resources.get(&record.attributes.slot().number);
-        !record.is_gone && resource.is_some_and(|it| record.addr.contains(&it.label))
-    });
-    let slots = Vec::from_iter(records.map(|it| it.attributes.slot()));
-    let first = seen
-        .after
-        .records
-        .iter()
-        .find(|it| it.attributes.slot().number == 0);
-
+    let after = Inventory::of(seen.root, &seen.after);
     let exists = |resource: &Resource| {
-        let first_id = first.map_or("", |it| &it.attributes.id);
-        let wanted = seen.root.slots(resource, first_id);
-        wanted.iter().all(|it| slots.contains(it))
+        let mut instances = seen.root.instances_of(resource).into_iter();
+        instances.all(|it| {
+            after
+                .current(it)
+                .is_some_and(|it| it.is_at_home && !it.is_gone)
+        })
     };
 
     outdated_output(seen, |output| {
@@ -356,21 +241,15 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
         // In CUE, an output over the instances of a module counts as reading all that is in them.
         let reads_all = seen.root.language == Language::Cue && seen.root.is_in_module(number);
 
-        // A list has no keys by which branches could share it, and the warning says so.
-        let mut warnings = seen.printed.lines().filter(|it| it.contains("output"));
-        let has_other_branch = seen.history.has_open_branch || !seen.history.squashed.is_empty();
-        let is_left_to_others = has_other_branch
-            && warnings
-                .any(|it| it.contains(&format!("output.{output}")) || it.ends_with("left alone"));
-
-        !is_left_to_others
+        // "A list or a string has no keys, so the second branch leaves such an output alone."
+        !seen.repository.may_hold_output(seen.job, number)
             && seen.root.resources.get(&number).is_some_and(exists)
             && (!reads_all || resources.all(|it| !seen.root.is_in_module(it.number) || exists(it)))
     })
 }
 
 fn lost_output(seen: &Evidence) -> Option<String> {
-    if seen.role != Role::Apply || seen.command.is_destroy() {
+    if seen.role != Role::Apply || seen.job.is_destroy {
         return None;
     }
 
@@ -380,20 +259,21 @@ fn lost_output(seen: &Evidence) -> Option<String> {
         let was_named = seen.before.outputs.get(&output)?.contains(&object.id);
         let is_named = seen.after.outputs.get(&output)?.contains(&object.id);
 
-        // The text may have removed its block, and have given the output to a new one.
-        let resource = seen.root.resources.get(&object.slot().number);
-        let is_of_new_block = resource.is_some_and(|it| !record.addr.contains(&it.label));
-
-        // A branch that only changes an object has not put it into the output, so `main` may take
-        // it out.
-        let is_of_branch = seen.history.unmerged.contains(&object.id)
-            && !seen.history.declared_by_main.contains(&object.id)
-            && leaves_branches_alone(seen)
-            && !is_of_new_block;
+        // A branch has put an instance into the output only if this text lacks that instance.
+        let instance = item_of(seen, object)?.instance;
+        let is_of_branch = seen.repository.is_foreign(seen.job, instance)
+            && seen.root.declaring(instance).is_none()
+            && seen.root.block_of(instance).is_some();
         let has_to_stay = declaration_of(seen, object).is_some() || is_of_branch;
         (has_to_stay && was_named && !is_named)
             .then(|| format!("{output} has lost {}", object.name))
     })
+}
+
+fn printed_password(seen: &Evidence) -> Option<String> {
+    let mut lines = seen.printed.lines();
+    let leak = lines.find(|line| seen.history.secrets().any(|it| line.contains(it)))?;
+    Some(format!("the password is printed: {}", leak.trim()))
 }
 
 fn missing_tfstate(seen: &Evidence) -> Option<String> {

@@ -1,7 +1,8 @@
 //! Lists the reasons for which a command may fail, each with what a story must contain for it.
 
 use super::evidence::{Evidence, Role};
-use super::script::{Command, Route, Selection, Via};
+use super::model::{self, Expectation, Inventory, Item, Standing};
+use super::script::{Command, Route, Via};
 
 /// A text of the error, and the test of whether the story gives grounds for it.
 type Reason = (&'static str, fn(&Evidence) -> bool);
@@ -16,29 +17,37 @@ const REASONS: &[Reason] = &[
         it.role == Role::Part
     }),
     ("has the same name and is to be destroyed", |it| {
-        (is_partial(it) || is_beside_other_work(it)) && !it.history.relabelled.is_empty()
+        (is_partial(it) || is_beside_other_work(it)) && has_orphan(it)
     }),
     ("deletes an object that is still in use", is_partial),
-    ("it does not exist yet", |it| {
-        matches!(it.command, Command::ReplaceFlag(_))
-    }),
+    ("it does not exist yet", |it| it.job.flags.replace.is_some()),
     ("may be the same object as", |it| {
-        it.command != Command::Drift && !it.history.relabelled.is_empty()
+        it.command != Command::Drift && has_orphan(it)
     }),
     ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
-    ("is not live in full", |it| it.history.has_open_branch),
+    ("a branch has moved", |it| it.repository.has_unmerged_work()),
+    ("which is newer than this checkout", |it| it.job.is_old),
+    ("is not live in full", |it| {
+        it.repository.has_unmerged_work() || it.job.is_old
+    }),
+    ("to go back on purpose, pass -allow-older", |it| {
+        it.job.is_old
+    }),
+    ("may be declared only after an apply", |it| {
+        it.line.is_import() && it.root.has_rounds()
+    }),
     ("this plan undoes what the branch", |it| {
-        it.history.has_open_branch || !it.history.squashed.is_empty()
+        it.repository.has_unsettled_branch()
     }),
     ("is not declared, but records need it", |it| {
-        it.history.has_open_branch
+        it.repository.has_unmerged_work() || it.job.is_old
     }),
     ("cannot be configured before other changes", |it| {
-        let label = &it.root.at(0).label;
+        let label = &it.root.at(0).labels.present;
         let mut records = it.before.records.iter();
         let has_source = records.any(|it| it.addr.ends_with(label) && !it.is_gone);
-        !it.command.is_destroy() || !has_source
+        !it.job.is_destroy || !has_source
     }),
     ("one command has to apply this plan and the next", |it| {
         it.route != Route::Direct && it.root.has_rounds() && it.root.any(|it| it.has(Via::Trigger))
@@ -62,7 +71,9 @@ const REASONS: &[Reason] = &[
     ("can't be read before its provider is configured", |it| {
         it.root.any(|it| it.has(Via::DataOfProvider))
     }),
-    ("Error: -replace ", |it| it.root.has_rounds()),
+    ("Error: -replace ", |it| {
+        it.root.has_rounds() || is_beside_other_work(it) || replaces_outside(it)
+    }),
     ("prevent_destroy", |it| it.history.has_had_protection),
     (" keeps ", |it| it.history.has_had_protection),
     ("not known what the $lifecycle", |it| {
@@ -76,7 +87,7 @@ const REASONS: &[Reason] = &[
 /// Returns the error of a command that has failed without grounds.
 pub(super) fn needless(seen: &Evidence) -> Option<String> {
     let is_verdict = matches!(seen.role, Role::Look | Role::Recheck) && seen.code == Some(2);
-    if seen.code.is_none() || seen.has_succeeded() || is_verdict {
+    if seen.code.is_none() || seen.has_succeeded() || is_verdict || seen.role == Role::Print {
         return None;
     }
     let has_grounds = |error: &String| {
@@ -106,30 +117,47 @@ fn errors_in(printed: &str) -> Vec<String> {
 
 /// Returns true if a selection may name an address that has no record, or no longer has one.
 fn names_nothing(seen: &Evidence) -> bool {
-    let Some(selection) = seen.command.selection() else {
+    let Some(selection) = seen.job.flags.selection() else {
         return false;
     };
-    let named = seen.root.selected(selection);
-    let slots = Vec::from_iter(seen.before.records.iter().map(|it| it.attributes.slot()));
+    let now = Inventory::of(seen.root, &seen.before);
+    let is_at_present_address = |item: Item| {
+        let is_declared = item.standing == Standing::Declared && !seen.job.is_destroy;
+        is_declared || now.entries_of(item).any(|it| it.is_at_home)
+    };
+    let mut named = model::named(seen.root, now.items(), selection).into_iter();
+    let lacks_instance = !named.any(is_at_present_address);
 
-    let lacks_instance = selection == Selection::ModuleInstance
-        && !slots.iter().any(|it| it.module_key() == Some("mb"));
-    let is_destroyed =
-        seen.command.is_destroy() && !slots.iter().any(|it| named.contains(&it.number));
     let is_repeated =
         matches!(seen.role, Role::Recheck | Role::Retry) || seen.history.saved_rounds > 0;
-    lacks_instance || is_destroyed || is_repeated || seen.says("takes its record back")
+    lacks_instance || is_repeated
 }
 
 fn is_partial(seen: &Evidence) -> bool {
-    seen.role == Role::Part || seen.command.selection().is_some()
+    seen.role == Role::Part || seen.job.flags.selection().is_some()
 }
 
 /// Returns true if a command has to keep out of the way of work that its text lacks.
 fn is_beside_other_work(seen: &Evidence) -> bool {
-    let history = seen.history;
-    if seen.command == Command::SkipUnmerged {
-        return history.has_open_branch;
+    let has_unmerged_work = seen.repository.has_unmerged_work();
+    if seen.job.flags.skips_unmerged {
+        return has_unmerged_work;
     }
-    seen.command.is_on_branch() && (history.has_open_branch || !history.is_main_applied)
+    seen.job.branch.is_some() && (has_unmerged_work || !seen.history.is_main_applied)
+}
+
+/// Returns true if a record has a label that the text does not know.
+fn has_orphan(seen: &Evidence) -> bool {
+    let mut entries = Inventory::of(seen.root, &seen.before).entries.into_iter();
+    entries.any(|it| it.item.standing == Standing::Orphan)
+}
+
+/// Returns true if `-replace` names an instance that the text lacks, or that the plan need not cover.
+fn replaces_outside(seen: &Evidence) -> bool {
+    let Some(number) = seen.job.flags.replace else {
+        return false;
+    };
+    let expected = Expectation::new(seen.job, &seen.before, seen.repository, seen.history);
+    let instances = seen.root.instances_of(seen.root.at(number));
+    instances.first().is_none_or(|it| !expected.covers(*it))
 }

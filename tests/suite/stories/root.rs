@@ -1,44 +1,63 @@
-//! Holds what the text of a story declares, in no language, and edits it.
+//! Holds what the text of a story declares, in no language.
 //!
-//! Edges lead only to lower numbers, so there is no cycle. The name of an object is
+//! The label of a block is `bNUMBER_BIRTH_EDIT`. The name of an object is
 //! `bNUMBER/KEY/gGENERATION/VALUES`, and its key is that of its module instance and its own.
 
-use super::script::{Block, Edge, Edit, Language, Lifecycle, Selection, Shape, Story, Via};
+mod edit;
+
+use super::script::{Block, Edge, Language, Layout, Setting, Shape, Story, Via};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most blocks that a root has.
 pub(super) const BLOCKS: usize = 6;
 
-const MODULE_KEYS: [&str; 2] = ["ma", "mb"];
+pub(super) const MODULE_KEYS: [&str; 2] = ["ma", "mb"];
 
-/// The number of a block and the key of an instance. A rename changes neither.
+/// What the name of an object says about its instance.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Slot {
     pub(super) number: usize,
     pub(super) key: String,
 }
 
+/// An instance of a block. It is the same on all branches, and under all labels.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) struct Instance {
+    pub(super) number: usize,
+    /// The edit that has added the block. A later block may get the number of a removed one.
+    pub(super) birth: usize,
+    /// The key of its module instance, or nothing.
+    pub(super) module_key: &'static str,
+    /// The key of a `count` or `for_each`. A `Loop` has none, since the text does not know it.
+    pub(super) key: &'static str,
+}
+
 #[derive(Clone)]
 pub(super) struct Root {
     pub(super) language: Language,
-    pub(super) has_module: bool,
+    pub(super) layout: Layout,
+    pub(super) module: Labels,
     module_size: usize,
     /// True once a block has used the provider `inner`, which its records may still need.
     pub(super) has_inner_provider: bool,
+    /// The same for the provider `far`.
+    pub(super) has_far_provider: bool,
+    pub(super) password: Password,
     pub(super) resources: BTreeMap<usize, Resource>,
+    pub(super) removals: Vec<Removal>,
     /// Counts the edits, so that each writes a value that no other has.
     edits: usize,
 }
 
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub(super) struct Resource {
     pub(super) number: usize,
+    pub(super) birth: usize,
     pub(super) shape: Shape,
-    pub(super) lifecycle: Lifecycle,
+    pub(super) is_far: bool,
+    pub(super) lifecycle: BTreeSet<Setting>,
     pub(super) edges: Vec<Edge>,
-    pub(super) label: String,
-    /// The labels from which it has moved, the oldest first.
-    pub(super) former_labels: Vec<String>,
+    pub(super) labels: Labels,
     pub(super) generation: usize,
     pub(super) note: usize,
     /// True once an edge has led through the block's data source, which then stays.
@@ -48,15 +67,68 @@ pub(super) struct Resource {
     size: usize,
 }
 
-impl Slot {
-    pub(super) fn module_key(&self) -> Option<&'static str> {
-        MODULE_KEYS.into_iter().find(|it| self.key.starts_with(it))
+/// The label of a block or of the module.
+#[derive(Clone, PartialEq)]
+pub(super) struct Labels {
+    pub(super) present: String,
+    /// The labels from which it has moved, the oldest first.
+    pub(super) former: Vec<String>,
+}
+
+/// A `removed` block.
+#[derive(Clone)]
+pub(super) struct Removal {
+    pub(super) number: usize,
+    pub(super) labels: Labels,
+    pub(super) destroys: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Password {
+    pub(super) edition: usize,
+    pub(super) is_sensitive: bool,
+}
+
+/// All that a text says about the address and the arguments of an instance.
+#[derive(PartialEq)]
+pub(super) struct Declaration<'a> {
+    labels: [&'a str; 2],
+    generation: usize,
+    /// `None` if the note is ignored.
+    note: Option<usize>,
+    reads: Vec<(Edge, Vec<Instance>)>,
+    password: Option<usize>,
+}
+
+impl Labels {
+    /// Returns all labels, the oldest first.
+    pub(super) fn all(&self) -> impl Iterator<Item = &String> + Clone {
+        self.former.iter().chain([&self.present])
+    }
+
+    pub(super) fn contains(&self, label: &str) -> bool {
+        self.all().any(|it| it == label)
+    }
+}
+
+impl Password {
+    pub(super) fn text(self) -> String {
+        format!("phrase-{}-of-the-day", self.edition)
+    }
+
+    /// Returns the name of the environment variable from which CUE reads it.
+    pub(super) fn variable(self) -> String {
+        format!("PASSWORD_{}", self.edition)
     }
 }
 
 impl Resource {
     pub(super) fn has(&self, via: Via) -> bool {
         self.edges.iter().any(|it| it.via == via)
+    }
+
+    pub(super) fn sets(&self, setting: Setting) -> bool {
+        self.lifecycle.contains(&setting)
     }
 
     /// Returns the number of the block whose `id`s its data source looks up.
@@ -67,10 +139,24 @@ impl Resource {
 
     /// Returns the keys of a `count` or `for_each`.
     pub(super) fn keys(&self) -> &'static [&'static str] {
-        match self.shape {
-            Shape::Count => &["0", "1"][..self.size],
-            Shape::ForEach => &["ka", "kb"][..self.size],
-            Shape::Single | Shape::Loop => &[""],
+        &self.shape.keys()[..self.size]
+    }
+
+    /// Returns the numbers of the blocks on which it depends directly.
+    pub(super) fn dependencies(&self) -> impl Iterator<Item = usize> {
+        let edges = self.edges.iter().filter(|it| it.via.is_dependency());
+        let decider = (self.shape == Shape::Loop).then_some(0);
+        edges.map(|it| it.to).chain(decider)
+    }
+}
+
+impl Shape {
+    /// Returns the keys that a block may have.
+    pub(super) fn keys(self) -> &'static [&'static str] {
+        match self {
+            Self::Count => &["0", "1"],
+            Self::ForEach => &["ka", "kb"],
+            Self::Single | Self::Loop => &[""],
         }
     }
 }
@@ -79,10 +165,20 @@ impl Root {
     pub(super) fn of(story: &Story) -> Self {
         let mut root = Self {
             language: story.language,
-            has_module: story.has_module,
+            layout: story.layout,
+            module: Labels {
+                present: "site_0".to_owned(),
+                former: Vec::new(),
+            },
             module_size: MODULE_KEYS.len(),
             has_inner_provider: false,
+            has_far_provider: false,
+            password: Password {
+                edition: 0,
+                is_sensitive: !story.has_plain_password,
+            },
             resources: BTreeMap::new(),
+            removals: Vec::new(),
             edits: 0,
         };
         root.add(&Block::default());
@@ -97,8 +193,12 @@ impl Root {
         self.resources.range(..=number).next_back().unwrap().1
     }
 
+    pub(super) fn has_module(&self) -> bool {
+        self.layout != Layout::Flat
+    }
+
     pub(super) fn is_in_module(&self, number: usize) -> bool {
-        self.has_module && matches!(number, 2 | 3)
+        self.has_module() && matches!(number, 2 | 3)
     }
 
     pub(super) fn module_keys(&self) -> &'static [&'static str] {
@@ -114,185 +214,146 @@ impl Root {
         self.has_inner_provider || self.any(|it| it.shape == Shape::Loop)
     }
 
-    /// Returns the instances of a block. `first_id` is the `id` of block 0.
-    pub(super) fn slots(&self, resource: &Resource, first_id: &str) -> Vec<Slot> {
-        let number = resource.number;
-        let outer = if self.is_in_module(number) {
+    /// Returns the number of instances of each `count` and `for_each`, by the name of its block.
+    pub(super) fn sizes(&self) -> BTreeMap<String, usize> {
+        let resources = self.resources.values();
+        let sized = resources.filter(|it| matches!(it.shape, Shape::Count | Shape::ForEach));
+        sized
+            .map(|it| (format!("b{}", it.number), it.size))
+            .collect()
+    }
+
+    /// Returns the instances of a block, in the order of their keys.
+    pub(super) fn instances_of(&self, resource: &Resource) -> Vec<Instance> {
+        let module_keys = if self.is_in_module(resource.number) {
             self.module_keys()
         } else {
             &[""]
         };
-        let inner = match resource.shape {
-            Shape::Loop => &[first_id],
-            _ => resource.keys(),
+
+        let mut instances = Vec::new();
+        for module_key in module_keys {
+            instances.extend(resource.keys().iter().map(|key| Instance {
+                number: resource.number,
+                birth: resource.birth,
+                module_key,
+                key,
+            }));
+        }
+        instances
+    }
+
+    /// Returns all instances. Each comes after those that it needs.
+    pub(super) fn instances(&self) -> Vec<Instance> {
+        let mut resources = Vec::from_iter(self.resources.values());
+        resources.sort_by_cached_key(|it| self.with_needs([it.number].into()).len());
+
+        let instances = resources.into_iter().map(|it| self.instances_of(it));
+        instances.flatten().collect()
+    }
+
+    /// Returns the block to which an instance belongs, also if that no longer has its key.
+    pub(super) fn block_of(&self, instance: Instance) -> Option<&Resource> {
+        let resource = self.resources.get(&instance.number)?;
+        (resource.birth == instance.birth).then_some(resource)
+    }
+
+    /// Returns the block that declares an instance.
+    pub(super) fn declaring(&self, instance: Instance) -> Option<&Resource> {
+        let resource = self.block_of(instance)?;
+        let has_key = self.instances_of(resource).contains(&instance);
+        has_key.then_some(resource)
+    }
+
+    /// Returns the instances of a block that a reader sees. In the module, those are its own.
+    pub(super) fn seen_by(&self, reader: Instance, number: usize) -> Vec<Instance> {
+        let mut instances = self.instances_of(self.at(number));
+        instances.retain(|it| it.is_beside(reader));
+        instances
+    }
+
+    pub(super) fn declaration(&self, instance: Instance) -> Option<Declaration<'_>> {
+        let resource = self.declaring(instance)?;
+        let is_inside = self.is_in_module(instance.number);
+        let module = if is_inside { &self.module.present } else { "" };
+        let edges = resource.edges.iter().filter(|it| it.via.has_value());
+        let reads = edges.map(|it| (*it, self.seen_by(instance, it.to)));
+
+        Some(Declaration {
+            labels: [module, &resource.labels.present],
+            generation: resource.generation,
+            note: (!resource.sets(Setting::IgnoreChanges)).then_some(resource.note),
+            reads: reads.collect(),
+            password: resource.has(Via::Password).then_some(self.password.edition),
+        })
+    }
+
+    /// Returns true if another text gives an instance another address or other arguments.
+    pub(super) fn differs_in(&self, other: &Self, instance: Instance) -> bool {
+        self.declaration(instance) != other.declaration(instance)
+    }
+
+    /// Returns the numbers of the blocks whose text differs in any way, or that one text lacks.
+    pub(super) fn edited_blocks(&self, other: &Self) -> BTreeSet<usize> {
+        let is_module_edited = self.module != other.module || self.module_size != other.module_size;
+        let is_edited = |number: &usize| {
+            let resource = self.resources.get(number);
+            let has_password = resource.is_some_and(|it| it.has(Via::Password));
+            resource != other.resources.get(number)
+                || self.is_in_module(*number) && is_module_edited
+                || has_password && self.password != other.password
         };
-        let keys = outer
-            .iter()
-            .flat_map(|outer| inner.iter().map(move |inner| format!("{outer}{inner}")));
-        keys.map(|key| Slot { number, key }).collect()
+        (0..BLOCKS).filter(is_edited).collect()
     }
 
-    /// Returns the block that declares an instance. It never finds an instance of a `Loop`, whose
-    /// key the text does not have.
-    pub(super) fn block_of(&self, slot: &Slot) -> Option<&Resource> {
-        let resource = self.resources.get(&slot.number)?;
-        self.slots(resource, "").contains(slot).then_some(resource)
+    /// Returns the blocks on which a block depends directly. In Terraform's language, a loop over
+    /// the instances of a module depends on all that is in them.
+    pub(super) fn needs_of(&self, number: usize) -> Vec<usize> {
+        self.direct_needs(number, self.language != Language::Cue)
     }
 
-    /// Returns true if another text lacks an instance, or gives it other literal values. A note
-    /// that both texts ignore makes no difference.
-    pub(super) fn differs_in(&self, other: &Self, slot: &Slot) -> bool {
-        let is_ignored = [self, other].iter().all(|root| {
-            let resource = root.resources.get(&slot.number);
-            resource.is_some_and(|it| it.lifecycle == Lifecycle::IgnoreChanges)
-        });
-        let values = |root: &Self| {
-            let resource = root.block_of(slot)?;
-            let note = (!is_ignored).then_some(resource.note);
-            Some((resource.generation, note))
-        };
-        values(self) != values(other)
+    /// Returns the blocks on which a block depends, also indirectly.
+    pub(super) fn indirect_needs_of(&self, number: usize) -> BTreeSet<usize> {
+        closure(BTreeSet::from_iter(self.needs_of(number)), |it| {
+            self.needs_of(*it)
+        })
     }
 
-    /// Returns the numbers of the blocks that a selection names.
-    pub(super) fn selected(&self, selection: Selection) -> BTreeSet<usize> {
-        match selection {
-            Selection::Block(it) | Selection::FirstInstance(it) => [self.at(it).number].into(),
-            Selection::ModuleInstance if self.has_module => [2, 3].into(),
-            Selection::ModuleInstance => [0].into(),
+    /// Returns some blocks together with all that they need in either language.
+    pub(super) fn with_needs(&self, numbers: BTreeSet<usize>) -> BTreeSet<usize> {
+        closure(numbers, |it| self.direct_needs(*it, true))
+    }
+
+    fn direct_needs(&self, number: usize, reads_whole_module: bool) -> Vec<usize> {
+        let resource = self.resources.get(&number);
+        let mut needs = Vec::from_iter(resource.into_iter().flat_map(Resource::dependencies));
+
+        let reads_module =
+            !self.is_in_module(number) && needs.iter().any(|it| self.is_in_module(*it));
+        if reads_module && reads_whole_module {
+            needs.extend([2, 3]);
         }
+        needs
     }
+}
 
-    /// Returns some blocks together with all that they need.
-    pub(super) fn with_needs(&self, mut numbers: BTreeSet<usize>) -> BTreeSet<usize> {
-        for resource in self.resources.values().rev() {
-            if !numbers.contains(&resource.number) {
-                continue;
-            }
-            let edges = resource.edges.iter().filter(|it| it.via != Via::Ephemeral);
-            for edge in edges {
-                // From outside, a reference reads the whole module.
-                if self.is_in_module(edge.to) && !self.is_in_module(resource.number) {
-                    numbers.extend([2, 3]);
-                }
-                numbers.insert(edge.to);
-            }
-            if resource.shape == Shape::Loop {
-                numbers.insert(0);
-            }
-        }
-        numbers
+impl Instance {
+    /// Returns true unless two instances lie in different instances of the module.
+    pub(super) fn is_beside(self, other: Self) -> bool {
+        self.module_key.is_empty()
+            || other.module_key.is_empty()
+            || self.module_key == other.module_key
     }
+}
 
-    /// Makes an edit, if it is one of the text.
-    pub(super) fn edit(&mut self, edit: &Edit) {
-        self.edits += 1;
-        let fresh = self.edits;
-
-        match *edit {
-            Edit::Update(it) => self.at_mut(it).note = fresh,
-            Edit::Replace(it) => self.at_mut(it).generation = fresh,
-            Edit::Add(ref block) => self.add(block),
-            Edit::Remove(it) => self.remove(self.at(it).number),
-            Edit::Resize(it) => self.at_mut(it).size = 3 - self.at(it).size,
-            Edit::ResizeModule => self.module_size = 3 - self.module_size,
-            Edit::Rename(it) | Edit::Move(it) => {
-                let resource = self.at_mut(it);
-                let label = format!("b{}_{fresh}", resource.number);
-                let former = std::mem::replace(&mut resource.label, label);
-                match edit {
-                    Edit::Move(_) => resource.former_labels.push(former),
-                    _ => resource.former_labels.clear(),
-                }
-            }
-            Edit::AddEdge(it, edge) => self.add_edge(self.at(it).number, edge),
-            Edit::DropEdges(it) => self.at_mut(it).edges.clear(),
-            Edit::SetLifecycle(it, lifecycle) => self.at_mut(it).lifecycle = lifecycle,
-            Edit::Taint(_) | Edit::UpdateByHand(_) | Edit::DeleteByHand(_) => {}
-            Edit::Import(_) | Edit::UpgradeProvider | Edit::StartFromTfstate => {}
-        }
+/// Returns some nodes together with all that can be reached from them.
+pub(super) fn closure<T: Copy + Ord>(
+    mut nodes: BTreeSet<T>,
+    next: impl Fn(&T) -> Vec<T>,
+) -> BTreeSet<T> {
+    let mut pending = Vec::from_iter(nodes.iter().copied());
+    while let Some(node) = pending.pop() {
+        pending.extend(next(&node).into_iter().filter(|it| nodes.insert(*it)));
     }
-
-    pub(super) fn import(&mut self, number: usize, id: &str) {
-        self.at_mut(number).import = Some(id.to_owned());
-    }
-
-    /// Deletes the `moved` and `import` blocks, as people do once those are applied.
-    pub(super) fn tidy_up(&mut self) {
-        for resource in self.resources.values_mut() {
-            resource.former_labels.clear();
-            resource.import = None;
-        }
-    }
-
-    /// Goes back to the text of another branch. Later edits still write values of their own.
-    pub(super) fn return_to(&mut self, other: Self) {
-        *self = Self {
-            edits: self.edits,
-            ..other
-        };
-    }
-
-    fn at_mut(&mut self, number: usize) -> &mut Resource {
-        self.resources.range_mut(..=number).next_back().unwrap().1
-    }
-
-    fn add(&mut self, block: &Block) {
-        let Some(number) = (0..BLOCKS).find(|it| !self.resources.contains_key(it)) else {
-            return;
-        };
-        let resource = Resource {
-            number,
-            shape: block.shape,
-            lifecycle: block.lifecycle,
-            edges: Vec::new(),
-            label: format!("b{number}_{}", self.edits),
-            former_labels: Vec::new(),
-            generation: self.edits,
-            note: self.edits,
-            has_lookup: false,
-            import: None,
-            size: if block.is_small { 1 } else { 2 },
-        };
-        self.resources.insert(number, resource);
-
-        for edge in &block.edges {
-            self.add_edge(number, *edge);
-        }
-    }
-
-    fn remove(&mut self, number: usize) {
-        if number == 0 {
-            return;
-        }
-        self.resources.remove(&number);
-        for resource in self.resources.values_mut() {
-            resource.edges.retain(|it| it.to != number);
-        }
-    }
-
-    /// Adds the nearest edge that the languages allow. Only values cross the border of a module.
-    fn add_edge(&mut self, number: usize, mut edge: Edge) {
-        let Some(below) = number.checked_sub(1) else {
-            return;
-        };
-        edge.to = match edge.via {
-            Via::Provider | Via::DataOfProvider | Via::Ephemeral => 0,
-            _ => self.at(edge.to.min(below)).number,
-        };
-
-        let crosses = self.is_in_module(number) != self.is_in_module(edge.to);
-        if crosses && edge.via != Via::DataSource {
-            edge.via = Via::Reference;
-        }
-        self.has_inner_provider |= matches!(edge.via, Via::Provider | Via::DataOfProvider);
-
-        // A block has one data source, which a new edge leads elsewhere.
-        let is_lookup = edge.via == Via::DataSource;
-        let resource = self.at_mut(number);
-        resource.has_lookup |= is_lookup;
-        let is_replaced = |it: &Edge| it.via == edge.via && (it.to == edge.to || is_lookup);
-        resource.edges.retain(|it| !is_replaced(it));
-        resource.edges.push(edge);
-    }
+    nodes
 }

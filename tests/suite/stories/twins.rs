@@ -2,9 +2,13 @@
 //!
 //! They have to agree, except where the specification or the manual demands something else of CUE.
 
+use super::model::Item;
 use super::play::{Outcome, play};
-use super::root::{Resource, Root};
-use super::script::{Command, Edge, Edit, Language, Lifecycle, Shape, Step, Story, Via};
+use super::repository::Job;
+use super::root::Root;
+use super::script::{
+    Command, Edge, Edit, Language, Refresh, Route, Setting, Shape, Step, Story, Via,
+};
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -12,8 +16,7 @@ use std::sync::LazyLock;
 
 /// What a step has done, in terms that both languages share.
 pub(super) struct StepResult {
-    /// The text of the step.
-    pub(super) root: Root,
+    pub(super) job: Job,
     pub(super) has_succeeded: bool,
     /// The objects that exist afterwards, sorted.
     pub(super) objects: Vec<String>,
@@ -21,6 +24,8 @@ pub(super) struct StepResult {
     pub(super) losers: BTreeSet<usize>,
     /// The blocks of which an apply has created, updated or destroyed an object.
     pub(super) changed: BTreeSet<usize>,
+    /// The items that the model has let it change.
+    pub(super) free_items: BTreeSet<Item>,
     /// True if a branch has warned that it leaves unapplied work of `main` alone.
     pub(super) has_left_work_to_main: bool,
     /// True if chance decides what comes next, as after a failure among parallel calls.
@@ -29,7 +34,6 @@ pub(super) struct StepResult {
 
 /// The first step whose results differ. All later steps build on it.
 struct Difference<'a> {
-    story: &'a Story,
     /// The steps up to that one. The first apply is none of them.
     steps: &'a [Step],
     /// The results of the steps before it, in which both languages agree.
@@ -46,9 +50,8 @@ const ALLOWED: &[Allowed] = &[
     (
         "A resource that is neither reached nor an input is not upgraded, not read",
         |it| {
-            let reads_all = it
-                .command()
-                .is_some_and(|it| matches!(it, Command::Whole | Command::Drift));
+            let reads_all = it.cue.job.flags.refresh == Some(Refresh::All)
+                || it.command() == Some(Command::Drift);
             let is_by_hand =
                 |it: &Edit| matches!(it, Edit::UpdateByHand(_) | Edit::DeleteByHand(_));
             !reads_all && it.edits().any(is_by_hand)
@@ -59,11 +62,10 @@ const ALLOWED: &[Allowed] = &[
     (
         "A reference names a resource when some prefix of its path is the address of one",
         |it| {
-            let needs_more = |command: Command| {
-                command.selection().is_some()
-                    || command.is_on_branch() && !it.folder.has_succeeded && it.reads_module()
-            };
-            it.story.has_module && it.command().is_some_and(needs_more)
+            let job = &it.cue.job;
+            let selects_more = it.folder.free_items != it.cue.free_items;
+            let is_refused = job.branch.is_some() && !it.folder.has_succeeded;
+            it.reads_module() && (job.flags.selection().is_some() && selects_more || is_refused)
         },
     ),
     // In a folder, it waits only for the resources that it names. Its readers then stay, also if
@@ -81,11 +83,15 @@ const ALLOWED: &[Allowed] = &[
             let mut earlier = it.steps.iter().zip(it.earlier.iter().skip(1));
             let has_planned_move = earlier.any(|(step, result)| {
                 let is_applied = result.has_succeeded && !step.command.only_looks();
-                !is_applied && step.edits.iter().any(|it| matches!(it, Edit::Move(_)))
+                !is_applied
+                    && step.edits.iter().any(|it| {
+                        matches!(
+                            it,
+                            Edit::Move(_) | Edit::MoveModule | Edit::MoveByCommand(_)
+                        )
+                    })
             });
-            has_planned_move
-                && it.command().is_some_and(Command::is_on_branch)
-                && !it.folder.has_succeeded
+            has_planned_move && it.cue.job.branch.is_some() && !it.folder.has_succeeded
         },
     ),
     // In a folder, a setting ends with its line.
@@ -112,17 +118,34 @@ const ALLOWED: &[Allowed] = &[
         |it| {
             let is_newly_protected = |number: &usize| {
                 let protects = |step: &StepResult| {
-                    let resource = step.root.resources.get(number);
-                    resource.is_some_and(|it| it.lifecycle == Lifecycle::PreventDestroy)
+                    let resource = step.job.text().resources.get(number);
+                    resource.is_some_and(|it| it.sets(Setting::PreventDestroy))
                 };
                 protects(it.cue) && !it.earlier.iter().any(protects)
             };
-            let is_resize = |edit: &Edit| matches!(edit, Edit::Resize(_) | Edit::ResizeModule);
+            let is_resize = |edit: &Edit| {
+                matches!(
+                    edit,
+                    Edit::Resize(_) | Edit::Switch(_) | Edit::Reshape(_) | Edit::ResizeModule
+                )
+            };
             !it.folder.has_succeeded
                 && it.edits().any(is_resize)
                 && it.cue.losers.iter().any(is_newly_protected)
         },
     ),
+    // In a folder it does, and so the plan may be refused for a protection.
+    ("Adding a trigger does not replace the resource", |it| {
+        let behind = it.blocks_behind(|edge| edge.via == Via::Trigger);
+        let is_new_edge = |edit: &Edit| matches!(edit, Edit::AddEdge(..) | Edit::ReverseEdge(_));
+        !it.folder.has_succeeded
+            && it.edits().any(is_new_edge)
+            && it
+                .cue
+                .job
+                .text()
+                .any(|it| it.sets(Setting::PreventDestroy) && behind.contains(&it.number))
+    }),
     // In a folder, only an update or a replacement in the same command fires a trigger.
     ("when an apply creates or changes a listed resource", |it| {
         let changed = it.changed_since_whole_apply();
@@ -137,7 +160,7 @@ const OPEN_BUGS: &[Allowed] = &[
         "branch-in-cue-leaves-a-reader-of-a-data-source-to-main",
         |it| {
             it.cue.has_left_work_to_main
-                && it.cue.root.any(|it| it.has_lookup)
+                && it.cue.job.text().any(|it| it.has_lookup)
                 && (it.cue.losers.is_subset(&it.folder.losers) || !it.folder.has_succeeded)
         },
     ),
@@ -147,10 +170,10 @@ const OPEN_BUGS: &[Allowed] = &[
             edits.any(|it| matches!(it, Edit::Move(0)))
         };
         let commands = Vec::from_iter(it.steps.iter().filter(moves_first).map(|it| it.command));
-        commands.iter().any(|it| it.is_whole())
+        commands.contains(&Command::Apply)
             && commands.contains(&Command::OpenBranch)
-            && it.command().is_some_and(Command::is_on_branch)
-            && it.cue.root.any(|it| it.shape == Shape::Loop)
+            && it.cue.job.branch.is_some()
+            && it.cue.job.text().any(|it| it.shape == Shape::Loop)
             && !it.cue.has_succeeded
     }),
 ];
@@ -171,7 +194,7 @@ impl Difference<'_> {
 
     /// Returns true if a block outside of the module has an edge into it.
     fn reads_module(&self) -> bool {
-        let root = &self.cue.root;
+        let root = self.cue.job.text();
         let leads_inside = |edge: &Edge| root.is_in_module(edge.to);
         root.any(|it| !root.is_in_module(it.number) && it.edges.iter().any(leads_inside))
     }
@@ -180,7 +203,9 @@ impl Difference<'_> {
     fn changed_since_whole_apply(&self) -> BTreeSet<usize> {
         // The first result is that of the first apply, which is none of the steps.
         let earlier = self.steps.iter().zip(self.earlier.iter().skip(1)).rev();
-        let since = earlier.take_while(|(step, it)| !(it.has_succeeded && step.command.is_whole()));
+        let since = earlier.take_while(|(step, it)| {
+            !(it.has_succeeded && it.job.is_whole() && !step.command.only_looks())
+        });
 
         let results = since.map(|(_, it)| it).chain([self.cue]);
         results.flat_map(|it| &it.changed).copied().collect()
@@ -190,7 +215,7 @@ impl Difference<'_> {
     fn blocks_of_deleted_triggers(&self) -> BTreeSet<usize> {
         let triggers = |step: &StepResult| {
             let mut pairs = BTreeSet::new();
-            for resource in step.root.resources.values() {
+            for resource in step.job.text().resources.values() {
                 let edges = resource.edges.iter().filter(|it| it.via == Via::Trigger);
                 pairs.extend(edges.map(|it| (resource.number, it.to)));
             }
@@ -204,32 +229,32 @@ impl Difference<'_> {
 
     /// Returns true if a text had a setting that a record keeps, and the next text lacked it.
     fn has_dropped_a_recorded_setting(&self) -> bool {
-        let is_recorded = |it: &&Resource| {
-            use Lifecycle::{CreateBeforeDestroy, PreventDestroy};
-            matches!(it.lifecycle, CreateBeforeDestroy | PreventDestroy)
-        };
+        let recorded = [Setting::CreateBeforeDestroy, Setting::PreventDestroy];
         let drops = |old: &Root, new: &Root| {
-            old.resources.values().filter(is_recorded).any(|was| {
+            old.resources.values().any(|was| {
                 let now = new.resources.get(&was.number);
-                now.is_some_and(|it| it.lifecycle != was.lifecycle)
+                now.is_some_and(|now| recorded.iter().any(|it| was.sets(*it) && !now.sets(*it)))
             })
         };
 
         let later = self.earlier.iter().skip(1).chain([self.cue]);
         let mut pairs = self.earlier.iter().zip(later);
-        pairs.any(|(old, new)| drops(&old.root, &new.root))
+        pairs.any(|(old, new)| drops(old.job.text(), new.job.text()))
     }
 
     /// Returns the blocks with an edge of some kind, and all that depend on those.
     fn blocks_behind(&self, is_of_kind: impl Fn(&Edge) -> bool) -> BTreeSet<usize> {
-        let mut blocks = BTreeSet::new();
-        for resource in self.cue.root.resources.values() {
-            let mut edges = resource.edges.iter();
-            if edges.any(|it| is_of_kind(it) || blocks.contains(&it.to)) {
-                blocks.insert(resource.number);
-            }
-        }
-        blocks
+        let text = self.cue.job.text();
+        let has_edge = |number| {
+            text.resources
+                .get(&number)
+                .is_some_and(|it| it.edges.iter().any(&is_of_kind))
+        };
+
+        let numbers = text.resources.keys().copied();
+        numbers
+            .filter(|it| text.with_needs([*it].into()).into_iter().any(has_edge))
+            .collect()
     }
 
     /// Returns true if CUE replaces more than the folder, or is refused for trying, and if some
@@ -269,7 +294,7 @@ pub(super) fn describe(object: &Object) -> String {
 
 /// Plays a story in its own language and in the other one.
 pub(super) fn play_both(story: &Story) -> Outcome {
-    let story = &without_idle_imports(story);
+    let story = &story.tidied();
     let mut own = play(story);
     if own.failure.is_some() {
         return own;
@@ -281,27 +306,33 @@ pub(super) fn play_both(story: &Story) -> Outcome {
     } else {
         Language::Folder
     };
-    let steps = story.steps.iter().take_while(|it| is_for_both(it)).cloned();
+
+    // A folder plays every step, also if that can't be compared.
+    let shared = story.steps.iter().take_while(|it| is_for_both(it)).count();
+    let length = if is_folder { shared } else { story.steps.len() };
     let twin = play(&Story {
         language,
-        steps: steps.collect(),
+        steps: story.steps[..length].to_vec(),
         ..story.clone()
     });
     own.transcript += &format!("\n==== The same story as {language:?}\n{}", twin.transcript);
     own.open_bugs.extend(&twin.open_bugs);
+    own.applies += twin.applies;
+    own.is_cut_short |= twin.is_cut_short;
 
     let (folder, cue) = if is_folder {
         (&own, &twin)
     } else {
         (&twin, &own)
     };
-    let found = first_difference(story, &folder.results, &cue.results).map(|difference| {
-        let mut known = OPEN_BUGS.iter().chain(ALLOWED);
-        let allowed = known.find(|(_, fits)| fits(&difference));
-        allowed
-            .map(|(demand, _)| *demand)
-            .ok_or_else(|| difference.describe())
-    });
+    let found =
+        first_difference(&story.steps[..shared], &folder.results, &cue.results).map(|difference| {
+            let mut known = OPEN_BUGS.iter().chain(ALLOWED);
+            let allowed = known.find(|(_, fits)| fits(&difference));
+            allowed
+                .map(|(demand, _)| *demand)
+                .ok_or_else(|| difference.describe())
+        });
     match found {
         _ if twin.failure.is_some() => own.failure = twin.failure,
         Some(Ok(name)) if open_bugs().any(|it| it == name) => own.open_bugs.extend([name]),
@@ -315,30 +346,29 @@ pub(super) fn play_both(story: &Story) -> Outcome {
     own
 }
 
-/// Takes out the imports of a story that calls a module. Only a root module can have an `import`
-/// block, so they would take effect in the folder alone.
-fn without_idle_imports(story: &Story) -> Story {
-    let mut story = story.clone();
-    if story.language == Language::CalledModule {
-        for step in &mut story.steps {
-            step.edits.retain(|it| !matches!(it, Edit::Import(_)));
-        }
-    }
-    story
-}
-
-/// A root in CUE has neither `taint` nor a file of Terraform's.
+/// A root in CUE has no `taint`, no `removed` blocks and no file of Terraform's. And there, "any
+/// write to a record that the plan reads makes the plan stale".
 fn is_for_both(step: &Step) -> bool {
-    let needs_folder = |it: &Edit| matches!(it, Edit::Taint(_) | Edit::StartFromTfstate);
-    !step.edits.iter().any(needs_folder)
+    let needs_folder = |edit: &Edit| {
+        matches!(
+            edit,
+            Edit::Taint(_)
+                | Edit::RemoveAndKeep(_)
+                | Edit::RemoveAndDestroy(_)
+                | Edit::UpdateWithTofu(_)
+                | Edit::StartFromTfstate
+        )
+    };
+    !step.edits.iter().any(needs_folder) && step.route != Route::Delayed
 }
 
 fn first_difference<'a>(
-    story: &'a Story,
+    steps: &'a [Step],
     folder: &'a [StepResult],
     cue: &'a [StepResult],
 ) -> Option<Difference<'a>> {
-    let pairs = folder.iter().zip(cue);
+    // The first result is that of the first apply, which is none of the steps.
+    let pairs = folder.iter().zip(cue).take(steps.len() + 1);
     let mut pairs = pairs
         .take_while(|(folder, cue)| !folder.is_by_chance && !cue.is_by_chance)
         .enumerate();
@@ -352,8 +382,7 @@ fn first_difference<'a>(
             || !cue.losers.is_subset(&folder.losers)
     })?;
     Some(Difference {
-        story,
-        steps: &story.steps[..count],
+        steps: &steps[..count],
         earlier: &cue[..count],
         folder: &folder[count],
         cue: &cue[count],

@@ -1,16 +1,17 @@
 //! Keeps the directory of a story, runs programs in it, and writes down what happens.
 
 use super::root::Root;
-use super::script::{Language, Trouble};
+use super::script::{Language, Story, Trouble};
 use super::{cue, hcl};
 use crate::support::estate::Estate;
 use crate::support::judge::{Run, Witness};
 use crate::support::world::World;
-use serde_json::json;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// A command that takes longer than this hangs.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -22,6 +23,10 @@ pub(super) struct Workplace {
     estate: Estate,
     witness: Witness,
     has_git: bool,
+    /// True if the story goes back to the clones of earlier jobs.
+    keeps_clones: bool,
+    /// The time of the last commit, in seconds. Each is a minute later than the one before.
+    commit_time: u64,
     /// The minor version of the provider, and the version of its schema.
     release: usize,
     /// The text that was last written.
@@ -31,22 +36,26 @@ pub(super) struct Workplace {
 }
 
 impl Workplace {
-    pub(super) fn new(has_git: bool) -> Self {
+    pub(super) fn new(story: &Story) -> Self {
         let estate = Estate::with_mirror();
         for dir in ["cloud/objects", "cloud/numbers"] {
             fs::create_dir_all(estate.world.dir.join(dir)).unwrap();
         }
 
+        let has_git = story.needs_git();
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap();
         let mut workplace = Self {
             estate,
             witness: Witness::default(),
             has_git,
+            keeps_clones: story.has_old_jobs(),
+            commit_time: now.as_secs() - 3600,
             release: 0,
             text: String::new(),
             transcript: String::new(),
         };
         if has_git {
-            workplace.git("init -q -b main");
+            workplace.git("init -q --template= -b main");
             workplace.estate.world.write(".git/info/exclude", IGNORED);
         }
         workplace
@@ -54,6 +63,11 @@ impl Workplace {
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.estate.world.dir.join(name)
+    }
+
+    /// Changes a file of JSON.
+    pub(super) fn alter(&self, path: &str, change: impl FnOnce(&mut Value)) {
+        self.estate.world.alter(path, change);
     }
 
     pub(super) fn log(&mut self, text: &str) {
@@ -64,10 +78,8 @@ impl Workplace {
     /// Writes the text of a root, and commits it.
     pub(super) fn write(&mut self, root: &Root) {
         let folder = |dir: &str| {
-            vec![
-                (format!("{dir}main.tf"), hcl::root_module(root)),
-                (format!("{dir}site/main.tf"), hcl::site_module(root)),
-            ]
+            let files = hcl::files(root).into_iter();
+            Vec::from_iter(files.map(|(path, text)| (format!("{dir}{path}"), text)))
         };
         let files = match root.language {
             Language::Folder => folder(""),
@@ -90,9 +102,36 @@ impl Workplace {
         self.text = text;
 
         if self.has_git {
+            self.commit_time += 60;
             self.git("add -A");
             self.git("commit -q --allow-empty -m edit");
         }
+    }
+
+    /// Keeps the repository as the job of a commit sees it.
+    pub(super) fn keep_clone(&self, commit: usize) {
+        if self.keeps_clones {
+            self.estate
+                .world
+                .shell(&format!("cp -R .git .clone{commit}"));
+        }
+    }
+
+    /// Checks out the commit of an earlier job. A late job lacks all that `main` has got since.
+    pub(super) fn visit_clone(&mut self, commit: usize, is_late: bool) {
+        self.log(&format!("(in the clone of commit {commit})"));
+        let swap = format!("mv .git .origin; cp -R .clone{commit} .git");
+        self.estate.world.shell(&swap);
+
+        self.git("reset -q --hard");
+        if !is_late {
+            self.git("fetch -q .origin main:refs/remotes/origin/main");
+        }
+    }
+
+    pub(super) fn leave_clone(&mut self) {
+        self.estate.world.shell("rm -rf .git; mv .origin .git");
+        self.git("reset -q --hard");
     }
 
     pub(super) fn git(&mut self, line: &str) {
@@ -104,6 +143,10 @@ impl Workplace {
             "-c",
             "user.email=tester@example.com",
         ]);
+        let date = format!("{} +0000", self.commit_time);
+        git.env("GIT_AUTHOR_DATE", &date);
+        git.env("GIT_COMMITTER_DATE", &date);
+
         let output = git.args(line.split(' ')).output().unwrap();
         assert!(output.status.success(), "git {line}: {output:?}");
     }
@@ -116,7 +159,12 @@ impl Workplace {
     }
 
     /// Runs pravo, and returns what the judge may see of that.
-    pub(super) fn pravo(&mut self, line: &str, trouble: Option<Fault>) -> Run {
+    pub(super) fn pravo(
+        &mut self,
+        line: &str,
+        trouble: Option<Fault>,
+        variables: &BTreeSet<(String, String)>,
+    ) -> Run {
         if let Some(Fault { number, effect }) = trouble {
             let fault = json!({"name": format!("b{number}/"), "effect": effect});
             self.estate.world.write("cloud/fault", fault.to_string());
@@ -127,6 +175,7 @@ impl Workplace {
         let mut command = self.estate.command(&words);
         command.env_remove("TEST_LOG");
         command.env("TEST_CLOUD", self.path("cloud"));
+        command.envs(variables.iter().cloned());
         let world = &self.estate.world;
         let run = self.witness.watch(&mut command, |it| execute(world, it));
 

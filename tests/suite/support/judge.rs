@@ -6,16 +6,14 @@
 //! `stories/judge.rs` adds those that need to know what the text of the root declares.
 
 mod checks;
-mod exclusions;
 mod line;
 mod run;
 mod snapshot;
 
 pub(crate) use checks::{is_among, outdated_output, violations};
-pub(crate) use exclusions::{EXCLUSIONS, open_bug};
 pub(crate) use line::Line;
 pub(crate) use run::{Call, Run, Verb, shown_changes};
-pub(crate) use snapshot::{Object, Snapshot};
+pub(crate) use snapshot::{Object, Record, Snapshot};
 
 use super::world::text;
 use snapshot::read_file;
@@ -80,11 +78,12 @@ pub(crate) struct Witness {
     stored_plans: Vec<Ended>,
 }
 
-/// Fails if a command has broken an invariant that is not waived, and no open bug explains that.
+/// Fails if a command has broken an invariant that is not waived.
 #[track_caller]
 pub(crate) fn assert_invariants(run: &Run, waived: &[Invariant]) {
     let mut found = violations(run);
-    found.retain(|it| !waived.contains(&it.invariant) && open_bug(run, it).is_none());
+    found.extend(checks::violations_without_story(run));
+    found.retain(|it| !waived.contains(&it.invariant));
     assert!(
         found.is_empty(),
         "{found:?}\n{:?}\n{}",
@@ -137,6 +136,7 @@ impl Witness {
             is_recheck: false,
             calls,
             read: reads.into_iter().map(|it| it.object.id).collect(),
+            transactions: after.transactions_since(&before),
             before,
             after,
         };

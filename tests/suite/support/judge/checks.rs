@@ -16,20 +16,32 @@ const CHECKS: &[(Invariant, Check)] = &[
     (Invariant::Recorded, unrecorded_change),
     (Invariant::InOrder, delete_before_recorded_user),
     (Invariant::Contained, change_of_excluded),
-    (Invariant::Contained, unneeded_change),
     (Invariant::OneVerdict, repeated_change),
     (Invariant::OneVerdict, wrong_listing),
     (Invariant::Complete, work_put_off),
     (Invariant::Complete, work_left),
     (Invariant::Complete, unreported_work),
-    (Invariant::Complete, unread_record),
     (Invariant::Outputs, output_of_old_object),
     (Invariant::Published, stale_tfstate),
 ];
 
+/// A story has better forms of these checks, since it knows the text.
+const CHECKS_WITHOUT_STORY: &[(Invariant, Check)] = &[
+    (Invariant::Contained, unneeded_change),
+    (Invariant::Complete, unread_record),
+];
+
 /// Returns what a command has done wrong.
 pub(crate) fn violations(run: &Run) -> Vec<Violation> {
-    let found = CHECKS.iter().filter_map(|&(invariant, check)| {
+    violated(CHECKS, run)
+}
+
+pub(super) fn violations_without_story(run: &Run) -> Vec<Violation> {
+    violated(CHECKS_WITHOUT_STORY, run)
+}
+
+fn violated(checks: &[(Invariant, Check)], run: &Run) -> Vec<Violation> {
+    let found = checks.iter().filter_map(|&(invariant, check)| {
         let what = check(run)?;
         Some(Violation { invariant, what })
     });
@@ -62,11 +74,7 @@ fn unannounced_change(run: &Run) -> Option<String> {
     }
 
     let shown = run.shown();
-    // A record that is taken back from a move changes its address without a line in the plan.
-    let mut addresses = addresses_by_id(run);
-    if run.says("takes its record back") {
-        addresses.clear();
-    }
+    let addresses = addresses_by_id(run);
 
     for verb in Verb::CHANGES {
         let announced = Vec::from_iter(shown.iter().filter(|it| it.announces(verb)));
@@ -121,15 +129,17 @@ fn unrecorded_change(run: &Run) -> Option<String> {
 
 /// The change that decides a later round can't wait for the deletes of that round.
 fn delete_before_recorded_user(run: &Run) -> Option<String> {
-    if run.says("Round 2") {
-        return None;
-    }
+    let round_of = |address: &String| run.transactions.iter().rposition(|it| it.contains(address));
     let records = run.before.records.iter();
     let addresses = HashMap::<_, _>::from_iter(records.map(|it| (&it.attributes.id, &it.addr)));
 
     let (used, user) = run.early_delete(|user, used| {
         let ends = addresses.get(&user.id).zip(addresses.get(&used.id));
-        ends.is_some_and(|(user, used)| run.before.edges[*user].contains(used))
+        ends.is_some_and(|(user, used)| {
+            let rounds = round_of(used).zip(round_of(user));
+            let is_earlier = rounds.is_some_and(|(used, user)| used < user);
+            !is_earlier && run.before.edges[*user].contains(used)
+        })
     })?;
     Some(format!(
         "{} goes before {}, whose record uses it",
@@ -143,14 +153,11 @@ fn change_of_excluded(run: &Run) -> Option<String> {
     Some(format!("excluded: {call}"))
 }
 
-/// The users of a deleted object join a selection, so only an apply without a delete is judged.
+/// The users of a deleted object join a selection, so only an apply without a delete is judged. No
+/// record tells of the edge to a resource that decides a loop, so the test of that waives this.
 fn unneeded_change(run: &Run) -> Option<String> {
     let named = [run.line.values(&ONLY), run.options().values(&ONLY)].concat();
     if named.is_empty() || !run.has_succeeded() || run.tried(Verb::Delete).next().is_some() {
-        return None;
-    }
-    // No record tells of the edge to a resource that decides a loop.
-    if run.says("which resources exist is known only after") {
         return None;
     }
 
@@ -210,9 +217,11 @@ fn unreported_work(run: &Run) -> Option<String> {
         return None;
     }
 
-    // What a command has imported from Terraform's file is shown, but is in the state already.
+    // What a command has imported is shown, but needs no apply.
+    let has_planned_import = run.after.records.iter().any(|it| it.is_planned_import);
     let is_work = |action: &str| {
-        !action.contains("read") && !action.contains("opened") && !action.ends_with("was imported")
+        let is_old_import = action.contains("was imported") && !has_planned_import;
+        !action.contains("read") && !action.contains("opened") && !is_old_import
     };
     let change = run.shown().into_iter().find(|it| is_work(it.action))?;
     Some(format!(
@@ -226,10 +235,8 @@ fn unread_record(run: &Run) -> Option<String> {
         return None;
     }
 
-    // What another plan has imported is no part of this root, and a warning says so.
-    let has_undone_import = run.says("the import is undone");
-    let records = run.after.records.iter();
-    let mut own = records.filter(|it| !(it.is_planned_import && has_undone_import));
+    // What another plan has imported is no part of this root.
+    let mut own = run.after.records.iter().filter(|it| !it.is_planned_import);
     let record = own.find(|it| !run.read.contains(&it.attributes.id))?;
     Some(format!("there is no drift, but {} is unread", record.addr))
 }
@@ -277,7 +284,11 @@ fn addresses_by_id(run: &Run) -> BTreeMap<&str, Vec<&str>> {
     let records = run.before.records.iter().chain(&run.after.records);
     for record in records.filter(|_| run.has_used_state()) {
         for id in record.ids() {
-            addresses.entry(&**id).or_default().push(&*record.addr);
+            let all = [&record.addr].into_iter().chain(&record.moved_from);
+            addresses
+                .entry(&**id)
+                .or_default()
+                .extend(all.map(String::as_str));
         }
     }
     addresses

@@ -77,6 +77,10 @@ impl Line {
         first.is_some_and(|it| it == "apply" || it == "destroy")
     }
 
+    pub(crate) fn is_import(&self) -> bool {
+        self.words.first().is_some_and(|it| it == "import")
+    }
+
     pub(super) fn is_test(&self) -> bool {
         self.words.first().is_some_and(|it| it == "test")
     }

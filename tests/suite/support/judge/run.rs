@@ -28,7 +28,7 @@ pub(crate) struct Call {
 pub(crate) struct Run {
     pub(super) ended: Ended,
     /// The command before this one.
-    pub(super) previous: Option<Ended>,
+    pub(crate) previous: Option<Ended>,
     /// The command that has made the saved or stored plan which this one applies.
     pub(super) given_plan: Option<Ended>,
     /// True if the command plans again what has just been applied with exit code 0.
@@ -37,6 +37,8 @@ pub(crate) struct Run {
     pub(crate) calls: Vec<Call>,
     /// The `id`s of the objects that the provider was asked to read.
     pub(crate) read: BTreeSet<String>,
+    /// The addresses that each of its transactions has changed. Each round is one of those.
+    pub(super) transactions: Vec<BTreeSet<String>>,
     pub(crate) before: Snapshot,
     pub(crate) after: Snapshot,
 }
@@ -94,20 +96,21 @@ impl Run {
     }
 
     /// Returns true if the plan, or its apply, selects a part.
-    pub(super) fn is_partial(&self) -> bool {
+    pub(crate) fn is_partial(&self) -> bool {
         let mut flags = ONLY.iter().chain(&EXCEPT).chain(&["base", "skip-unmerged"]);
         flags.any(|it| self.line.has(it) || self.options().has(it))
     }
 
     /// Returns true if the command has written to the state that the snapshots show.
     pub(crate) fn has_used_state(&self) -> bool {
-        self.after.transactions > self.before.transactions
+        !self.transactions.is_empty()
     }
 
     /// Forgets the state and the previous command, which others may have changed meanwhile.
     pub(crate) fn forget_surroundings(&mut self) {
         self.before = Snapshot::default();
         self.after = Snapshot::default();
+        self.transactions.clear();
         self.previous = None;
     }
 

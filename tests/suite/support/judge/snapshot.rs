@@ -3,21 +3,26 @@
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The attributes of a `test_thing`. A text that is null or unknown is empty here.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Object {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) names: Vec<String>,
     pub(crate) note: String,
+    pub(crate) mode: String,
+    /// The tag of that name.
+    pub(crate) login: String,
     pub(crate) secret: String,
 }
 
 /// The record of a `test_thing`.
 pub(crate) struct Record {
     pub(crate) addr: String,
+    /// The addresses from which only a plan in CUE has moved it, the oldest first.
+    pub(super) moved_from: Vec<String>,
     pub(crate) attributes: Object,
     pub(crate) deposed: Vec<Object>,
     pub(crate) is_tainted: bool,
@@ -38,8 +43,8 @@ pub(crate) struct Snapshot {
     pub(crate) outputs: BTreeMap<String, String>,
     /// The `id`s in Terraform's file, if the state publishes one here.
     pub(crate) published: Option<BTreeSet<String>>,
-    /// The number of entries in the log.
-    pub(super) transactions: usize,
+    /// The files of the log.
+    log: BTreeSet<PathBuf>,
 }
 
 impl Object {
@@ -49,6 +54,8 @@ impl Object {
             name: text(&attributes["name"]),
             names: items(&attributes["names"]).map(text).collect(),
             note: text(&attributes["note"]),
+            mode: text(&attributes["mode"]),
+            login: text(&attributes["tags"]["login"]),
             secret: text(&attributes["secret"]),
         }
     }
@@ -59,12 +66,18 @@ impl Record {
         let deposed = items(&record["deposed"]).map(|it| Object::of(&it["attributes"]));
         Self {
             addr: text(&record["addr"]),
+            moved_from: items(&record["moved_from"]).map(text).collect(),
             attributes: Object::of(&record["attributes"]),
             deposed: deposed.collect(),
             is_tainted: record["tainted"] == true,
             is_gone: record["gone"] == true,
             is_planned_import: record["planned_import"] == true,
         }
+    }
+
+    /// Returns the address at which an apply has left it.
+    pub(crate) fn confirmed_address(&self) -> &str {
+        self.moved_from.first().unwrap_or(&self.addr)
     }
 
     /// Returns the `id`s of the current object and of the deposed ones.
@@ -103,8 +116,19 @@ impl Snapshot {
             edges: edges.collect(),
             outputs: outputs.map(|(k, v)| (k.clone(), v.to_string())).collect(),
             published: is_published.then(|| published.collect()),
-            transactions: fs::read_dir(state.join("txn")).map_or(0, Iterator::count),
+            log: files_in(&state.join("txn")).collect(),
         }
+    }
+
+    /// Returns the addresses that each new transaction has changed.
+    pub(super) fn transactions_since(&self, earlier: &Self) -> Vec<BTreeSet<String>> {
+        let changed = |path: &PathBuf| {
+            let transaction = document(path);
+            items(&transaction["changes"])
+                .map(|it| text(&it["addr"]))
+                .collect()
+        };
+        self.log.difference(&earlier.log).map(changed).collect()
     }
 
     /// Returns the `id` of each recorded object, as often as it is recorded.
@@ -140,9 +164,13 @@ pub(super) fn read_file(path: &Path) -> Option<Vec<u8>> {
     path.is_file().then(|| fs::read(path).ok())?
 }
 
-/// Leaves out the temporary files of a killed command, whose names begin with a dot.
 fn documents_in(dir: &Path) -> Vec<Value> {
+    files_in(dir).map(|it| document(&it)).collect()
+}
+
+/// Leaves out the temporary files of a killed command, whose names begin with a dot.
+fn files_in(dir: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     let entries = entries.filter(|it| !it.file_name().as_encoded_bytes().starts_with(b"."));
-    entries.map(|it| document(&it.path())).collect()
+    entries.map(|it| it.path())
 }

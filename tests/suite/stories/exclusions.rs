@@ -1,0 +1,139 @@
+//! Names the open bugs that the stories find. A story that meets one does not fail.
+//!
+//! Each has a script of its name in `scripts`, which fails once the bug is fixed. Then delete the
+//! entry here, and keep the script.
+
+use super::evidence::Evidence;
+use super::script::{Command, Route, Shape};
+use crate::support::judge::{Invariant, Object, Verb, Violation};
+
+pub(super) struct Exclusion {
+    pub(super) name: &'static str,
+    invariant: Invariant,
+    /// A part of the violation's description.
+    what: &'static str,
+    fits: fn(&Evidence) -> bool,
+}
+
+const UNDONE: &str = "the work of others";
+
+pub(super) const EXCLUSIONS: &[Exclusion] = &[
+    Exclusion {
+        name: "replacement-lacks-the-new-configuration-of-its-provider",
+        invariant: Invariant::NotRefused,
+        what: "reads something that does not exist yet",
+        fits: |seen| seen.line.is_apply(),
+    },
+    Exclusion {
+        name: "destroy-is-refused-beside-a-moving-protection",
+        invariant: Invariant::NotRefused,
+        what: "not known what the $lifecycle",
+        fits: |seen| seen.is_partial() && seen.job.is_destroy,
+    },
+    // The rest are about branches, and about the order of jobs.
+    Exclusion {
+        name: "branch-replaces-a-tainted-object-only-in-its-second-plan",
+        invariant: Invariant::Complete,
+        what: "the same command has work left",
+        fits: |seen| {
+            let mut printed = seen.previous.iter().map(|it| &it.printed);
+            seen.says("is tainted") && printed.any(|it| it.contains("others have changed them"))
+        },
+    },
+    Exclusion {
+        name: "main-leaves-its-own-move-to-a-branch-and-succeeds",
+        invariant: Invariant::Complete,
+        what: "is not moved or imported, and waits for others",
+        fits: |seen| seen.job.flags.skips_unmerged && seen.repository.has_unmerged_work(),
+    },
+    Exclusion {
+        name: "selection-beside-skip-unmerged-writes-the-wrong-outputs",
+        invariant: Invariant::Outputs,
+        what: "",
+        fits: |seen| seen.job.flags.skips_unmerged && seen.job.flags.selection().is_some(),
+    },
+    Exclusion {
+        name: "new-plan-of-an-older-commit-undoes-a-newer-one",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            let is_plain_main = seen.job.branch.is_none() && !seen.job.flags.skips_unmerged;
+            is_plain_main && seen.command.is_old_job() && seen.route != Route::Direct
+        },
+    },
+    Exclusion {
+        name: "late-job-undoes-a-commit-that-its-clone-lacks",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            let is_plain_main = seen.job.branch.is_none() && !seen.job.flags.skips_unmerged;
+            is_plain_main && matches!(seen.command, Command::LateJob(_))
+        },
+    },
+    Exclusion {
+        name: "late-job-with-skip-unmerged-undoes-a-removal",
+        invariant: Invariant::Contained,
+        what: "the work of others: Create",
+        fits: |seen| seen.job.flags.skips_unmerged && seen.command.is_old_job(),
+    },
+    Exclusion {
+        name: "saved-plan-outlasts-a-newer-target-with-skip-unmerged",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            let last = seen.repository.old_job(0).flags;
+            seen.route == Route::Delayed && last.skips_unmerged && last.selection().is_some()
+        },
+    },
+    Exclusion {
+        name: "turn-of-opentofu-drops-the-notes-of-a-branch",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            !seen.history.updated_by_tofu.is_empty() && seen.repository.has_unmerged_work()
+        },
+    },
+    Exclusion {
+        name: "main-undoes-the-removal-of-a-branch-once-the-log-is-gone",
+        invariant: Invariant::Contained,
+        what: "the work of others: Create",
+        fits: |seen| seen.history.has_lost_log && seen.repository.has_unmerged_work(),
+    },
+    Exclusion {
+        name: "branch-leaves-a-loop-over-a-moved-resource-undecided",
+        invariant: Invariant::Complete,
+        what: "has 0 records",
+        fits: |seen| {
+            let has_loop = seen.root.any(|it| it.shape == Shape::Loop);
+            seen.job.branch.is_some() && has_loop && seen.repository.is_edited_elsewhere(0)
+        },
+    },
+    Exclusion {
+        name: "branch-leaves-its-removal-of-a-moved-instance-and-succeeds",
+        invariant: Invariant::Complete,
+        what: "is left, and waits for others",
+        fits: |seen| seen.job.branch.is_some(),
+    },
+    Exclusion {
+        name: "main-takes-the-member-of-an-open-branch-out-of-a-list",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            // pravo takes a value that is unknown in the plan for that of the branch.
+            let reads_new_object =
+                |reader: &Object| seen.tried(Verb::Create).any(|it| reader.holds(it));
+            let mut written = seen.started().map(|it| &it.object);
+            seen.job.branch.is_none()
+                && seen.repository.has_unmerged_work()
+                && written.any(reads_new_object)
+        },
+    },
+];
+
+/// Returns the name of the open bug that explains a violation.
+pub(super) fn open_bug(seen: &Evidence, violation: &Violation) -> Option<&'static str> {
+    let found = EXCLUSIONS.iter().find(|it| {
+        it.invariant == violation.invariant && violation.what.contains(it.what) && (it.fits)(seen)
+    });
+    found.map(|it| it.name)
+}
