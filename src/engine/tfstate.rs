@@ -15,6 +15,7 @@ pub(crate) use confirmed::ConfirmedRecords;
 pub(crate) use contents::TfstateContents;
 pub(crate) use export::{Export, TfstateExtras, export};
 pub(crate) use places::{Declared, LeftOut, places};
+pub(crate) use repeats::keep_marks;
 pub(crate) use same::has_same_contents;
 pub(crate) use status::{EarlyComparison, FileBehind, TfstateStatus};
 

@@ -158,6 +158,9 @@ impl TfstateContents {
                 record.prevent_destroy = old.prevent_destroy;
                 record.forget |= old.forget;
             }
+            if let Some(old) = same_object {
+                super::keep_marks(record, old);
+            }
 
             // This keeps a delete in the account in which the object was made.
             if let Some(old) =
@@ -191,8 +194,7 @@ impl TfstateContents {
             }
 
             let new = std::mem::replace(record, old.value.clone());
-            let marks = old.extras.sensitive.iter().chain(&new.extras.sensitive);
-            record.extras.sensitive = BTreeSet::from_iter(marks.cloned()).into_iter().collect();
+            super::keep_marks(record, &new);
             record.extras.private = new.extras.private.clone();
             record.extras.move_history = None;
         }

@@ -8,6 +8,17 @@ use pravo_model::{AttributePath, PathSet, PathStep, Record};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
+/// Adds the marks of another record of the same object. A state file lacks those of a result that
+/// repeats a secret.
+pub(crate) fn keep_marks(record: &mut Record, other: &Record) {
+    let marks = other
+        .extras
+        .sensitive
+        .iter()
+        .chain(&record.extras.sensitive);
+    record.extras.sensitive = BTreeSet::from_iter(marks.cloned()).into_iter().collect();
+}
+
 /// Returns the strings in the parts that a record marks as sensitive.
 pub(super) fn secrets_of(record: &Record) -> BTreeSet<String> {
     let mut secrets = BTreeSet::new();

@@ -181,10 +181,18 @@ fn edits(
     let new_edge = (NUMBER, edge.clone()).prop_map(|(number, it)| Edit::AddEdge(number, it));
     let new_lifecycle =
         (NUMBER, lifecycle.clone()).prop_map(|(number, it)| Edit::SetLifecycle(number, it));
-    taste.one_of(vec![
+    let new_block = block.clone().prop_map(|it| vec![Edit::Add(it)]).boxed();
+    let usual = Union::new_weighted(vec![
+        in_several(1, Edit::Update),
+        in_several(2, Edit::Resize),
+        in_several(1, Edit::Move),
+        in_several(1, Edit::Remove),
+        (1, new_block.clone()),
+    ]);
+    let any = taste.one_of(vec![
         in_several(5, Edit::Update),
         in_several(4, Edit::Replace),
-        once((2, block.clone().prop_map(Edit::Add).boxed())),
+        (2, new_block),
         once(of_block(2, Edit::Remove)),
         once(of_block(1, Edit::RemoveAndKeep)),
         once(of_block(1, Edit::RemoveAndDestroy)),
@@ -210,7 +218,12 @@ fn edits(
         once(just(1, Edit::UpgradeProvider)),
         once(of_block(1, Edit::UpdateByHand)),
         once(of_block(1, Edit::DeleteByHand)),
-    ])
+    ]);
+    if taste.is_team {
+        prop_oneof![usual, any].boxed()
+    } else {
+        any
+    }
 }
 
 fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Value = Step> + use<> {
@@ -220,14 +233,15 @@ fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Val
         just(2, Edit::EmptyLog),
         just(1, Edit::StartFromTfstate),
     ]);
-    let event = taste.maybe(if taste.is_team { 2 } else { 8 }, event);
+    let event = taste.maybe(if taste.is_team { 4 } else { 8 }, event);
+    let delays = if taste.is_team { 4 } else { 1 };
     let route = taste.one_of(vec![
         just(4, Route::Direct),
         just(1, Route::Saved),
         just(1, Route::Stored),
         just(1, Route::InParts),
         just(2, Route::Pipeline),
-        just(1, Route::Delayed),
+        just(delays, Route::Delayed),
     ]);
     let parts = (
         ending,
@@ -284,8 +298,8 @@ fn flags(taste: &mut Taste) -> impl Strategy<Value = Flags> + use<> {
     ]);
     let parts = (
         taste.sometimes(vec![just(1, Refresh::All), just(1, Refresh::Minimal)]),
-        taste.maybe(if taste.is_team { 8 } else { 3 }, selection.clone()),
-        taste.maybe(if taste.is_team { 16 } else { 5 }, selection),
+        taste.maybe(3, selection.clone()),
+        taste.maybe(6, selection),
         taste.maybe(12, NUMBER.boxed()),
         prop::bool::weighted(if taste.is_team { 0.85 } else { 0.1 }),
     );

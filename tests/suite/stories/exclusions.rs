@@ -82,7 +82,7 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
         what: UNDONE,
         fits: |seen| {
             let last = seen.repository.old_job(0).flags;
-            seen.route == Route::Delayed && last.skips_unmerged && last.selection().is_some()
+            seen.job.is_delayed && last.skips_unmerged && last.selection().is_some()
         },
     },
     Exclusion {
@@ -109,9 +109,9 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
         },
     },
     Exclusion {
-        name: "branch-leaves-its-removal-of-a-moved-instance-and-succeeds",
+        name: "branch-succeeds-although-its-edit-waits-for-others",
         invariant: Invariant::Complete,
-        what: "is left, and waits for others",
+        what: "and waits for others",
         fits: |seen| seen.job.branch.is_some(),
     },
     Exclusion {
@@ -126,6 +126,27 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
             seen.job.branch.is_none()
                 && seen.repository.has_unmerged_work()
                 && written.any(reads_new_object)
+        },
+    },
+    Exclusion {
+        name: "old-job-of-a-branch-undoes-main-once-the-log-is-gone",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| seen.job.is_old && seen.job.branch.is_some() && seen.history.has_lost_log,
+    },
+    Exclusion {
+        name: "main-destroys-a-lost-object-that-a-branch-has-made-again",
+        invariant: Invariant::Contained,
+        what: "the work of others: Delete",
+        fits: |seen| seen.job.flags.skips_unmerged && seen.history.has_drift,
+    },
+    Exclusion {
+        name: "branch-undoes-another-while-it-applies-the-work-of-main",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            let is_beside_undone_work = seen.job.branch.is_some() && !seen.history.is_main_applied;
+            is_beside_undone_work && seen.repository.has_unmerged_work() && !seen.job.is_old
         },
     },
 ];

@@ -132,7 +132,9 @@ fn early_delete(seen: &Evidence) -> Option<String> {
         split_keys(&user.slot().key).0 == split_keys(&used.slot().key).0
             && ends.is_some_and(|(user, used)| {
                 let mut edges = user.edges.iter();
-                edges.any(|it| counts(it.via) && it.to == used.number)
+                // The edges of the text give way to those of the records.
+                let is_reversed = seen.history.edges.contains(&(used.number, user.number));
+                !is_reversed && edges.any(|it| counts(it.via) && it.to == used.number)
             })
     };
 

@@ -149,7 +149,7 @@ impl Expectation {
 
         items.find_map(|item| {
             let shortfall = self.shortfall_of_item(*item, &after)?;
-            Some(if self.scope.foreign.contains(item) {
+            Some(if self.scope.tied.contains(item) {
                 format!("{shortfall}, and waits for others")
             } else {
                 shortfall

@@ -26,6 +26,7 @@ const REASONS: &[Reason] = &[
     }),
     ("there is no such resource", names_nothing),
     ("this branch needs", is_beside_other_work),
+    ("the selected resources need", is_beside_other_work),
     ("a branch has moved", |it| it.repository.has_unmerged_work()),
     ("which is newer than this checkout", |it| it.job.is_old),
     ("is not live in full", |it| {
@@ -141,9 +142,12 @@ fn is_partial(seen: &Evidence) -> bool {
 fn is_beside_other_work(seen: &Evidence) -> bool {
     let has_unmerged_work = seen.repository.has_unmerged_work();
     if seen.job.flags.skips_unmerged {
-        return has_unmerged_work;
+        return has_unmerged_work || seen.job.is_old;
     }
-    seen.job.branch.is_some() && (has_unmerged_work || !seen.history.is_main_applied)
+    seen.job.branch.is_some()
+        && (has_unmerged_work
+            || seen.repository.is_behind(seen.job)
+            || !seen.history.is_main_applied)
 }
 
 /// Returns true if a record has a label that the text does not know.

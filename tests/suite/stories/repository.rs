@@ -19,6 +19,8 @@ pub(super) struct Repository {
     writers: BTreeMap<Instance, Job>,
     /// The last job that has applied all of `main`.
     last_whole: Option<Job>,
+    /// The newest commit of `main` whose job has written anything.
+    last_written: usize,
 }
 
 #[derive(Clone)]
@@ -63,6 +65,8 @@ pub(super) struct Job {
     pub(super) ended: Vec<String>,
     /// True if it runs after the job of a later commit may have run.
     pub(super) is_old: bool,
+    /// True if it applies a plan that was saved before that.
+    pub(super) is_delayed: bool,
 }
 
 impl Job {
@@ -95,6 +99,7 @@ impl Repository {
             jobs: Vec::new(),
             writers: BTreeMap::new(),
             last_whole: None,
+            last_written: 0,
         }
     }
 
@@ -115,6 +120,11 @@ impl Repository {
     /// Returns true if pravo may still have notes of a branch.
     pub(super) fn has_unsettled_branch(&self) -> bool {
         self.branches.iter().any(|it| !it.is_settled)
+    }
+
+    /// Returns true if a job lacks a commit of `main`.
+    pub(super) fn is_behind(&self, job: &Job) -> bool {
+        self.base_of(job).number < self.main.number
     }
 
     /// Returns true if a branch that `main` lacks has edited a block.
@@ -179,6 +189,7 @@ impl Repository {
             is_destroy: false,
             ended: ended.map(|it| it.name.clone()).collect(),
             is_old: false,
+            is_delayed: false,
         }
     }
 
@@ -205,6 +216,10 @@ impl Repository {
             return;
         };
 
+        if job.branch.is_none() {
+            self.last_written = self.last_written.max(job.commit.number);
+        }
+
         // "A value that merely follows a changed resource belongs to no branch."
         let last = self.writers.get(&instance).filter(|_| job.branch.is_some());
         if last.is_none_or(|it| it.text().differs_in(job.text(), instance)) {
@@ -216,6 +231,7 @@ impl Repository {
     pub(super) fn forget_writes(&mut self) {
         self.writers.clear();
         self.last_whole = None;
+        self.last_written = 0;
     }
 
     /// Notes that the apply of a job has ended with exit code 0, or that it had nothing to do.
@@ -258,6 +274,12 @@ impl Repository {
         // A destroy asks to undo all that it selects.
         if job.is_destroy {
             return false;
+        }
+
+        // A saved plan is stale once "another commit has been applied, and git does not show that
+        // your commit contains it".
+        if job.is_delayed && self.last_written > job.commit.number {
+            return true;
         }
 
         // A whole apply also decides about what it finds no need to write.
@@ -312,6 +334,14 @@ impl Repository {
     fn outranks(&self, writer: &Job, job: &Job, instance: Instance) -> bool {
         if writer.branch.is_some() && writer.branch == job.branch {
             return writer.commit.number > job.commit.number;
+        }
+
+        // The job of a branch that has ended undoes nothing that has come after it.
+        let has_ended = job
+            .branch
+            .is_some_and(|it| self.branches[it].status != Status::Open);
+        if has_ended && writer.commit.number > job.commit.number {
+            return true;
         }
 
         let base = self.base_of(job);

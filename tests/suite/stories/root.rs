@@ -293,6 +293,16 @@ impl Root {
         self.declaration(instance) != other.declaration(instance)
     }
 
+    /// Returns true if another text differs in nothing but the literal part of the name.
+    pub(super) fn differs_only_in_name(&self, other: &Self, instance: Instance) -> bool {
+        let without_name = |it| Declaration {
+            generation: 0,
+            ..it
+        };
+        let [one, other] = [self, other].map(|it| it.declaration(instance).map(without_name));
+        one == other
+    }
+
     /// Returns the numbers of the blocks whose text differs in any way, or that one text lacks.
     pub(super) fn edited_blocks(&self, other: &Self) -> BTreeSet<usize> {
         let is_module_edited = self.module != other.module || self.module_size != other.module_size;

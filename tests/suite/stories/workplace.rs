@@ -120,17 +120,21 @@ impl Workplace {
     /// Checks out the commit of an earlier job. A late job lacks all that `main` has got since.
     pub(super) fn visit_clone(&mut self, commit: usize, is_late: bool) {
         self.log(&format!("(in the clone of commit {commit})"));
-        let swap = format!("mv .git .origin; cp -R .clone{commit} .git");
+
+        // With the old index, git would take a file of the same size and time for unchanged.
+        let swap = format!("mv .git .origin; cp -R .clone{commit} .git; rm .git/index");
         self.estate.world.shell(&swap);
 
         self.git("reset -q --hard");
         if !is_late {
-            self.git("fetch -q .origin main:refs/remotes/origin/main");
+            self.git("fetch -q .origin +refs/heads/*:refs/remotes/origin/*");
         }
     }
 
     pub(super) fn leave_clone(&mut self) {
-        self.estate.world.shell("rm -rf .git; mv .origin .git");
+        self.estate
+            .world
+            .shell("rm -rf .git; mv .origin .git; rm .git/index");
         self.git("reset -q --hard");
     }
 

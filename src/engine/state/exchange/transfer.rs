@@ -199,8 +199,10 @@ fn in_place_of(new: &Record, old: Option<&Record>, generation: &TransactionId) -
         ..new.clone()
     };
 
-    // The record stays the work of its branch, which others leave alone.
     if let Some(old) = old {
+        crate::tfstate::keep_marks(&mut record, old);
+
+        // The record stays the work of its branch, which others leave alone.
         record.extras.commit.clone_from(&old.extras.commit);
         record.extras.branch.clone_from(&old.extras.branch);
     }

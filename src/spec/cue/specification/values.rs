@@ -2,7 +2,7 @@
 
 mod answer;
 
-use super::secrets::Scope;
+use super::secrets::{Scope, Secrecy};
 use super::{Specification, secret};
 use crate::cue::body::{Body, Open};
 use crate::cue::config::{Subject, convert};
@@ -410,6 +410,11 @@ impl Specification {
     fn check_output(&mut self, number: usize, path: &[Label]) -> Result<(), SpecErrors> {
         self.check_recorded_value(path)?;
         let hits = self.graph.sources(path, &mut self.view);
+
+        // A loop without elements refers to all that its body names, although no value flows.
+        let needs_mark = !self.outputs[number].sensitive
+            && !(self.secret_parts(Secrecy::Sensitive, Scope::Data, path)).is_empty();
+
         let output = &self.outputs[number];
         for hit in hits.into_iter().filter(|h| h.node < self.nodes.len()) {
             let Some(block) = self.block_of(hit.node) else {
@@ -424,7 +429,7 @@ impl Specification {
                     output.position.as_ref(),
                 ));
             }
-            if !output.sensitive && secret::reads_sensitive(&block, &names) {
+            if needs_mark && secret::reads_sensitive(&block, &names) {
                 return Err(SpecErrors::at(
                     format!("{name} reads {read}, which is sensitive: set sensitive: true"),
                     output.position.as_ref(),

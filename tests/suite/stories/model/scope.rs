@@ -20,6 +20,8 @@ pub(super) struct Scope {
     pub(super) must: Items,
     /// The items that are the work of an open branch, or of a later commit.
     pub(super) foreign: Items,
+    /// Those, and the items that use them.
+    pub(super) tied: Items,
 }
 
 /// The items of a root, and the edges between them.
@@ -76,6 +78,11 @@ impl Scope {
         Self {
             may: &may - &foreign,
             must,
+            tied: graph.filter(|item| {
+                foreign
+                    .iter()
+                    .any(|it| *it == item || graph.may_use(item, *it))
+            }),
             foreign,
         }
     }
@@ -169,7 +176,8 @@ impl Graph<'_> {
             let mut texts = repository.former_texts(job, item.instance).into_iter();
             let is_requested =
                 item.standing == Standing::Declared && is_requested(job, item.instance);
-            is_requested || texts.any(|it| self.is_edited_since(it, item))
+            is_requested
+                || texts.any(|it| self.is_edited_since(it, item) && !self.may_hide_edit(it, item))
         });
         closure(edited, |item| {
             Vec::from_iter(
@@ -188,23 +196,47 @@ impl Graph<'_> {
 
     /// Returns true if the text configures an item otherwise than a former text, or has removed it.
     fn is_edited_since(&self, former: &Root, item: Item) -> bool {
-        if item.standing == Standing::Declared {
-            return former.differs_in(self.text, item.instance);
-        }
-        former.differs_in(self.text, item.instance)
-            && self
-                .now
-                .entries_of(item)
-                .any(|it| it.is_declared_in(former))
+        let instance = item.instance;
+        let is_removed = || {
+            self.text.declaring(instance).is_none()
+                || self
+                    .now
+                    .entries_of(item)
+                    .any(|it| it.is_declared_in(former))
+        };
+        former.differs_in(self.text, instance)
+            && (item.standing == Standing::Declared || is_removed())
+    }
+
+    /// Some edits show only after the merge, such as "an edit inside a value that is known only
+    /// after apply". That is the name, if it reads something that `main` has yet to apply.
+    fn may_hide_edit(&self, former: &Root, item: Item) -> bool {
+        let instance = item.instance;
+        let Some(block) = self.text.declaring(instance) else {
+            return false;
+        };
+        let has_live_values = self
+            .now
+            .entries_of(item)
+            .any(|it| self.now.wanted(instance, &it.object).names == it.object.names);
+        let needs = self.filter(|it| self.may_need(item, it));
+
+        block
+            .edges
+            .iter()
+            .any(|it| it.is_in_name && it.via.has_value())
+            && former.differs_only_in_name(self.text, instance)
+            && !(has_live_values && needs.iter().all(|it| self.is_up_to_date(*it)))
     }
 
     fn is_up_to_date(&self, item: Item) -> bool {
         let block = self.text.at(item.instance.number);
-        self.now.entries_of(item).any(|it| {
-            let ignores_note = block.sets(Setting::IgnoreChanges);
-            let difference = self.now.difference(item.instance, &it.object, ignores_note);
-            it.is_at_home && !it.is_tainted && !it.is_gone && difference.is_none()
-        })
+        item.standing == Standing::Declared
+            && self.now.entries_of(item).any(|it| {
+                let ignores_note = block.sets(Setting::IgnoreChanges);
+                let difference = self.now.difference(item.instance, &it.object, ignores_note);
+                it.is_at_home && !it.is_tainted && !it.is_gone && difference.is_none()
+            })
     }
 
     /// Returns true if the text has an edge from one instance to another.

@@ -37,6 +37,7 @@ impl Player {
     pub(super) fn apply_delayed(&mut self, job: &Job) -> Result<(), Stop> {
         let job = &Job {
             is_old: true,
+            is_delayed: true,
             ..job.clone()
         };
         let step = &Step {

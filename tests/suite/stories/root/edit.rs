@@ -32,7 +32,11 @@ impl Root {
             Edit::Switch(it) => self.resize(it, |size| usize::from(size == 0)),
             Edit::Reshape(it) => self.reshape(it),
             Edit::ResizeModule => self.module_size = 3 - self.module_size,
-            Edit::Rename(it) | Edit::MoveByCommand(it) => self.rename(it),
+            Edit::Rename(it) => self.rename(it),
+            Edit::MoveByCommand(it) => {
+                let label = self.fresh_label(it);
+                self.at_mut(it).labels.rename(label);
+            }
             Edit::Relocate(it) => {
                 self.rename(it);
                 self.set_cloud(it, !self.at(it).is_far);
@@ -122,7 +126,9 @@ impl Root {
         format!("b{}_{}_{}", resource.number, resource.birth, self.edits)
     }
 
+    /// Without a move, a block with another label is another block.
     fn rename(&mut self, number: usize) {
+        self.at_mut(number).birth = self.edits;
         let label = self.fresh_label(number);
         self.at_mut(number).labels.rename(label);
     }
