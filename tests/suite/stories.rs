@@ -46,7 +46,7 @@ const STORIES_PER_REPORT: usize = 20;
 /// A failure is printed as it is once it has shrunk for this long.
 const TIME_TO_SHRINK: Duration = Duration::from_secs(120);
 
-/// The directory for the transcripts of the scripts, and of the random stories that fail.
+/// The directory for the transcripts of the scripts, and of the random stories that meet a bug.
 const TRANSCRIPTS: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/stories");
 
 fn drawn(seed: u64) -> impl ValueTree<Value = Story> {
@@ -97,6 +97,8 @@ fn play_all(seeds: RangeInclusive<u64>) -> BTreeMap<u64, Outcome> {
                     let outcome = play_seed(seed);
                     if let Some(line) = failure_line(seed, &outcome) {
                         println!("{line}");
+                    }
+                    if outcome.failure.is_some() || !outcome.open_bugs.is_empty() {
                         keep_transcript(&format!("seed-{seed}"), &outcome);
                     }
 

@@ -129,6 +129,28 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
         },
     },
     Exclusion {
+        name: "older-push-undoes-a-later-one-that-its-clone-lacks",
+        invariant: Invariant::Contained,
+        what: UNDONE,
+        fits: |seen| {
+            let tip = seen
+                .job
+                .branch
+                .map(|it| seen.repository.branch(it).tip.number);
+            tip.is_some_and(|it| it > seen.job.commit.number)
+        },
+    },
+    Exclusion {
+        name: "main-moves-a-block-and-makes-again-what-a-branch-has-removed",
+        invariant: Invariant::Contained,
+        what: "the work of others: Create",
+        fits: |seen| {
+            let has_move = seen.root.any(|it| !it.labels.former.is_empty())
+                || !seen.root.module.former.is_empty();
+            seen.job.branch.is_none() && seen.repository.has_unmerged_work() && has_move
+        },
+    },
+    Exclusion {
         name: "old-job-of-a-branch-undoes-main-once-the-log-is-gone",
         invariant: Invariant::Contained,
         what: UNDONE,
