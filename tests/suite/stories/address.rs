@@ -28,7 +28,7 @@ pub(super) fn of_selection(root: &Root, selection: Selection, now: &Snapshot) ->
         addresses
     };
     let mut addresses = match selection {
-        Selection::ModuleInstance if root.has_module() => {
+        Selection::ModuleInstance if root.has_block_in_module() => {
             let modules = root.module.all();
             modules.map(|it| module_instance(root, it, "mb")).collect()
         }

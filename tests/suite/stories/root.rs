@@ -201,6 +201,10 @@ impl Root {
         self.has_module() && matches!(number, 2 | 3)
     }
 
+    pub(super) fn has_block_in_module(&self) -> bool {
+        self.any(|it| self.is_in_module(it.number))
+    }
+
     pub(super) fn module_keys(&self) -> &'static [&'static str] {
         &MODULE_KEYS[..self.module_size]
     }

@@ -106,7 +106,7 @@ fn losing_their_keys(text: &Root, now: &Inventory, changes: &BTreeMap<Instance, 
 /// Returns the items at the addresses of a selection.
 pub(in crate::stories) fn named(text: &Root, mut items: Items, selection: Selection) -> Items {
     let (number, is_instance) = match selection {
-        Selection::ModuleInstance if text.has_module() => {
+        Selection::ModuleInstance if text.has_block_in_module() => {
             items.retain(|it| it.instance.module_key == "mb");
             return items;
         }
