@@ -48,10 +48,10 @@ impl Expectation {
     ) -> Self {
         let start = Inventory::of(job.text(), now);
         let changes = causes::changes(job, &start, history);
-        let has_others = job.flags.skips_unmerged && repository.has_unmerged_work();
+
         Self {
             scope: Scope::of(job, &start, &changes, repository, history),
-            is_whole: job.is_whole() && !has_others,
+            is_whole: job.is_whole() && !repository.skips_a_branch(job),
             job: job.clone(),
             updated_by_tofu: history.updated_by_tofu.clone(),
             start,

@@ -117,6 +117,11 @@ impl Repository {
         self.unmerged().next().is_some()
     }
 
+    /// Returns true if `-skip-unmerged` may leave a part of the root to a branch.
+    pub(super) fn skips_a_branch(&self, job: &Job) -> bool {
+        job.flags.skips_unmerged && self.has_unmerged_work()
+    }
+
     /// Returns true if pravo may still have notes of a branch.
     pub(super) fn has_unsettled_branch(&self) -> bool {
         self.branches.iter().any(|it| !it.is_settled)

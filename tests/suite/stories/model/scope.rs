@@ -128,44 +128,28 @@ pub(in crate::stories) fn named(text: &Root, mut items: Items, selection: Select
 impl Graph<'_> {
     fn target(&self, selection: Selection) -> (Items, Items) {
         let named = self.named(selection);
-        let may = closure(named.clone(), |item| {
-            Vec::from_iter(self.filter(|other| self.may_need(*item, other)))
-        });
-        let must = closure(named, |item| {
-            Vec::from_iter(self.filter(|other| self.needs(*item, other)))
-        });
+        let may = self.reach(&named, |from, to| self.may_need(from, to));
+        let must = self.reach(&named, |from, to| self.needs(from, to));
         (may, must)
     }
 
     fn exclude(&self, selection: Selection) -> (Items, Items) {
-        let kept = closure(self.named(selection), |item| {
-            Vec::from_iter(self.filter(|other| self.needs(other, *item)))
-        });
-        let unsure = closure(kept.clone(), |item| {
-            Vec::from_iter(self.filter(|other| self.may_need(other, *item)))
-        });
+        let kept = self.reach(&self.named(selection), |from, to| self.needs(to, from));
+        let unsure = self.reach(&kept, |from, to| self.may_need(to, from));
         (&self.all - &kept, &self.all - &unsure)
     }
 
     fn destroy_target(&self, selection: Selection) -> (Items, Items) {
         let named = self.named(selection);
-        let may = closure(named.clone(), |item| {
-            Vec::from_iter(self.filter(|other| self.may_use(other, *item)))
-        });
-        let must = closure(named, |item| {
-            Vec::from_iter(self.filter(|other| self.uses(other, *item)))
-        });
+        let may = self.reach(&named, |from, to| self.may_use(to, from));
+        let must = self.reach(&named, |from, to| self.uses(to, from));
         (may, must)
     }
 
     fn destroy_exclude(&self, selection: Selection) -> (Items, Items) {
         let named = self.named(selection);
-        let unsure = closure(named.clone(), |item| {
-            Vec::from_iter(self.filter(|other| self.may_use(*item, other)))
-        });
-        let kept = closure(named, |item| {
-            Vec::from_iter(self.filter(|other| self.uses(*item, other)))
-        });
+        let unsure = self.reach(&named, |from, to| self.may_use(from, to));
+        let kept = self.reach(&named, |from, to| self.uses(from, to));
         (&self.all - &kept, &self.all - &unsure)
     }
 
@@ -179,10 +163,15 @@ impl Graph<'_> {
             is_requested
                 || texts.any(|it| self.is_edited_since(it, item) && !self.may_hide_edit(it, item))
         });
-        closure(edited, |item| {
-            Vec::from_iter(
-                self.filter(|other| self.needs(other, *item) && self.is_up_to_date(other)),
-            )
+        self.reach(&edited, |from, to| {
+            self.needs(to, from) && self.is_up_to_date(to)
+        })
+    }
+
+    /// Returns some items together with all items that edges of one kind lead to from them.
+    fn reach(&self, start: &Items, has_edge: impl Fn(Item, Item) -> bool) -> Items {
+        closure(start.clone(), |from| {
+            Vec::from_iter(self.filter(|to| has_edge(*from, to)))
         })
     }
 

@@ -161,7 +161,7 @@ impl Player {
         }
         self.has_applied = true;
 
-        let has_others = job.flags.skips_unmerged && self.repository.has_unmerged_work();
+        let has_others = self.repository.skips_a_branch(job);
         if job.is_whole() && job.flags.refresh == Some(Refresh::All) && !has_others {
             self.history.has_drift = false;
         }
