@@ -24,7 +24,7 @@ pub(super) enum Role {
     Recheck,
 }
 
-/// What the story knows beyond its text and its repository.
+/// Records earlier events of a story, such as kills and manual changes, that later checks need.
 #[derive(Default)]
 pub(super) struct History {
     /// The `id`s of objects that a kill or a hand may have parted from their records.
@@ -67,7 +67,7 @@ pub(super) struct Evidence<'a> {
     pub(super) root: &'a Root,
     pub(super) repository: &'a Repository,
     pub(super) history: &'a History,
-    /// What the model expects of an apply, or of the plan for one.
+    /// The result that the model expects. Only an apply, and a plan that is made for one, have it.
     pub(super) expected: Option<&'a Expectation>,
     pub(super) command: Command,
     pub(super) route: Route,

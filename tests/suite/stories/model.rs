@@ -25,7 +25,7 @@ use scope::Scope;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What one plan and its apply have to do.
+/// Describes the changes that one plan and its apply must make, and those that they may make.
 #[derive(Clone)]
 pub(super) struct Expectation {
     job: Job,

@@ -223,8 +223,9 @@ impl Player {
             return;
         }
 
-        // `-skip-unmerged` may have left a rename to a branch, so the old names are still needed.
         self.repository.settle(job);
+
+        // `-skip-unmerged` may have left a rename to a branch, so the old names are still needed.
         if self.repository.has_unmerged_work() {
             return;
         }

@@ -49,7 +49,7 @@ pub(super) struct Branch {
 enum Status {
     Open,
     Closed,
-    /// It was squashed into this commit of `main`.
+    /// The branch was squashed into the commit of `main` that has this number.
     Merged(usize),
 }
 
@@ -353,7 +353,7 @@ impl Repository {
         let is_news =
             |commit: usize| commit > base.number && writer.text().differs_in(&base.text, instance);
 
-        // What a branch writes without having edited it is the work of its base.
+        // If a branch applies a change that it has not edited, that change belongs to its base commit.
         let branch = writer.branch.filter(|_| self.is_own_edit(writer, instance));
         match branch.map(|it| self.branches[it].status) {
             None => is_news(self.base_of(writer).number),

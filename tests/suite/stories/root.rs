@@ -13,7 +13,7 @@ pub(super) const BLOCKS: usize = 6;
 
 pub(super) const MODULE_KEYS: [&str; 2] = ["ma", "mb"];
 
-/// What the name of an object says about its instance.
+/// Holds the block number and the instance key that are written in an object's name.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Slot {
     pub(super) number: usize,

@@ -104,7 +104,7 @@ pub(super) enum Via {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Step {
-    /// What first happens to the newest open branch.
+    /// Closes or merges the newest open branch before the edits are made.
     #[serde(skip_serializing_if = "is_plain")]
     pub(super) ending: Option<Ending>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -122,7 +122,8 @@ pub(super) struct Step {
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
 pub(super) enum Ending {
     Close,
-    /// It is squashed into `main`, unless that has been edited since or its apply has failed.
+    /// Squashes the branch into `main`, unless `main` has been edited since or the branch's apply has
+    /// failed.
     Merge,
 }
 

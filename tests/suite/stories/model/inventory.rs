@@ -124,7 +124,7 @@ fn has_present_labels(text: &Root, parsed: &Parsed) -> bool {
 }
 
 impl Inventory {
-    /// What only a plan has moved or imported does not count, since the next plan may undo it.
+    /// Ignores the moves and imports that no apply has confirmed, since the next plan may undo them.
     pub(in crate::stories) fn of(text: &Root, now: &Snapshot) -> Self {
         let records = now.records.iter().filter(|it| !it.is_planned_import);
         let mut entries = Vec::from_iter(records.map(|it| Entry::of(text, it)));

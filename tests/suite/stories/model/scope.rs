@@ -62,7 +62,8 @@ impl Scope {
         let claimed = claimed.map(|it| graph.named(it)).unwrap_or_default();
         let foreign = &graph.filter(|it| repository.is_foreign(job, it.instance)) - &claimed;
 
-        // It exits with 0 if "the checkout has the configuration of the branch's base".
+        // `-skip-unmerged` may leave a resource to a branch and still exit with 0, if "the checkout
+        // has the configuration of the branch's base".
         let is_left_to_a_branch = |item: Item| {
             let mut bases = repository
                 .bases_reaching(job, item.instance.number)

@@ -154,7 +154,7 @@ fn change_of_excluded(run: &Run) -> Option<String> {
 }
 
 /// The users of a deleted object join a selection, so only an apply without a delete is judged. No
-/// record tells of the edge to a resource that decides a loop, so the test of that waives this.
+/// record has an edge to a resource that only decides a loop, so a test of that has to waive this.
 fn unneeded_change(run: &Run) -> Option<String> {
     let named = [run.line.values(&ONLY), run.options().values(&ONLY)].concat();
     if named.is_empty() || !run.has_succeeded() || run.tried(Verb::Delete).next().is_some() {
@@ -217,7 +217,7 @@ fn unreported_work(run: &Run) -> Option<String> {
         return None;
     }
 
-    // What a command has imported is shown, but needs no apply.
+    // A plan lists the resources that an earlier command has imported, but those need no apply.
     let has_planned_import = run.after.records.iter().any(|it| it.is_planned_import);
     let is_work = |action: &str| {
         let is_old_import = action.contains("was imported") && !has_planned_import;
