@@ -409,19 +409,24 @@ impl Specification {
     /// no write-only value.
     fn check_output(&mut self, number: usize, path: &[Label]) -> Result<(), SpecErrors> {
         self.check_recorded_value(path)?;
-        let hits = self.graph.sources(path, &mut self.view);
+        let mut hits = self.graph.sources(path, &mut self.view);
+        hits.retain(|it| it.node < self.nodes.len());
 
-        // A loop without elements refers to all that its body names, although no value flows.
-        let needs_mark = !self.outputs[number].sensitive
-            && !(self.secret_parts(Secrecy::Sensitive, Scope::Data, path)).is_empty();
-
-        let output = &self.outputs[number];
-        for hit in hits.into_iter().filter(|h| h.node < self.nodes.len()) {
+        for hit in hits {
             let Some(block) = self.block_of(hit.node) else {
                 continue;
             };
             let labels = self.view.attribute_names(&hit);
             let names: Vec<&str> = labels.iter().map(String::as_str).collect();
+
+            // A loop without elements refers to all that its body names, although no value flows.
+            let needs_mark = !self.outputs[number].sensitive
+                && secret::reads_sensitive(&block, &names)
+                && !self
+                    .secret_parts(Secrecy::Sensitive, Scope::Data, path)
+                    .is_empty();
+
+            let output = &self.outputs[number];
             let (name, read) = (&output.address, self.view.text(&self.path_of_hit(&hit)));
             if secret::reads_write_only(&block, &names) {
                 return Err(SpecErrors::at(
@@ -429,7 +434,7 @@ impl Specification {
                     output.position.as_ref(),
                 ));
             }
-            if needs_mark && secret::reads_sensitive(&block, &names) {
+            if needs_mark {
                 return Err(SpecErrors::at(
                     format!("{name} reads {read}, which is sensitive: set sensitive: true"),
                     output.position.as_ref(),
