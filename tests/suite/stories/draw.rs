@@ -12,7 +12,7 @@ use super::script::{
 use crate::support::world::Dice;
 use proptest::collection::vec;
 use proptest::prelude::*;
-use proptest::sample::subsequence;
+use proptest::sample::{select, subsequence};
 use proptest::strategy::Union;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -27,13 +27,35 @@ type Lifecycle = BTreeSet<Setting>;
 
 type Choice<T> = (u32, BoxedStrategy<T>);
 
+#[derive(Clone, Copy, PartialEq)]
+enum Theme {
+    /// Small edits on branches, which `main` keeps out of the way of.
+    Team,
+    /// Commands that select the block which was edited last, often in a module.
+    Selections,
+    Any,
+}
+
 struct Taste {
     dice: Dice,
-    /// True for the story of a team: small edits on branches, which `main` keeps out of the way of.
-    is_team: bool,
+    theme: Theme,
 }
 
 impl Taste {
+    fn of(seed: u64) -> Self {
+        let mut dice = Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let theme = match dice.index(6) {
+            0 | 3 => Theme::Team,
+            1 => Theme::Selections,
+            _ => Theme::Any,
+        };
+        Self { dice, theme }
+    }
+
+    fn is_team(&self) -> bool {
+        self.theme == Theme::Team
+    }
+
     fn one_of<T: Debug + 'static>(&mut self, mut choices: Vec<Choice<T>>) -> BoxedStrategy<T> {
         for (weight, _) in &mut choices {
             *weight *= LIKINGS[self.dice.index(LIKINGS.len())];
@@ -73,9 +95,7 @@ fn of_block<T: Debug + 'static>(weight: u32, make: fn(usize) -> T) -> Choice<T> 
 }
 
 pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
-    let mut dice = Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    let is_team = dice.index(3) == 0;
-    let taste = &mut Taste { dice, is_team };
+    let taste = &mut Taste::of(seed);
     let lifecycle = lifecycle(taste);
     let edge = edge(taste);
     let block = block(taste, &lifecycle, &edge);
@@ -87,8 +107,14 @@ pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
         1 => Just(Language::CalledModule),
     ];
 
+    let step = step(taste, edits);
+    let (step, flat_roots) = match taste.theme {
+        Theme::Selections => (prop_oneof![1 => step.clone(), 3 => aimed(step)].boxed(), 1),
+        Theme::Team | Theme::Any => (step, 3),
+    };
+
     let layout = prop_oneof![
-        3 => Just(Layout::Flat),
+        flat_roots => Just(Layout::Flat),
         2 => Just(Layout::Module),
         1 => Just(Layout::NestedModule),
     ];
@@ -97,7 +123,7 @@ pub(super) fn story(seed: u64) -> impl Strategy<Value = Story> {
         layout,
         any::<bool>(),
         vec(block, 1..BLOCKS + 1),
-        vec(step(taste, edits), 1..10),
+        vec(step, 1..10),
     );
     parts.prop_map(
         |(language, layout, has_plain_password, blocks, steps)| Story {
@@ -170,7 +196,7 @@ fn edits(
     edge: &BoxedStrategy<Edge>,
     block: &BoxedStrategy<Block>,
 ) -> BoxedStrategy<Vec<Edit>> {
-    let most = if taste.is_team { 1 } else { 4 };
+    let most = if taste.is_team() { 1 } else { 4 };
     let numbers = || subsequence(Vec::from_iter(NUMBER), 1..=most);
     let in_several = |weight, make: fn(usize) -> Edit| {
         let edits = numbers().prop_map(move |it| Vec::from_iter(it.into_iter().map(make)));
@@ -219,22 +245,22 @@ fn edits(
         once(of_block(1, Edit::UpdateByHand)),
         once(of_block(1, Edit::DeleteByHand)),
     ]);
-    if taste.is_team {
+    if taste.is_team() {
         prop_oneof![usual, any].boxed()
     } else {
         any
     }
 }
 
-fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Value = Step> + use<> {
+fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> BoxedStrategy<Step> {
     let ending = taste.sometimes(vec![just(1, Ending::Close), just(1, Ending::Merge)]);
     let event = taste.one_of(vec![
         of_block(2, Edit::UpdateWithTofu),
         just(2, Edit::EmptyLog),
         just(1, Edit::StartFromTfstate),
     ]);
-    let event = taste.maybe(if taste.is_team { 4 } else { 8 }, event);
-    let delays = if taste.is_team { 4 } else { 1 };
+    let event = taste.maybe(if taste.is_team() { 4 } else { 8 }, event);
+    let delays = if taste.is_team() { 4 } else { 1 };
     let route = taste.one_of(vec![
         just(4, Route::Direct),
         just(1, Route::Saved),
@@ -252,7 +278,7 @@ fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Val
         route,
         trouble(taste),
     );
-    parts.prop_map(
+    let step = parts.prop_map(
         |(ending, event, edits, command, flags, route, trouble)| Step {
             ending,
             edits: event.into_iter().chain(edits.concat()).collect(),
@@ -261,7 +287,39 @@ fn step(taste: &mut Taste, edits: BoxedStrategy<Vec<Edit>>) -> impl Strategy<Val
             route,
             trouble,
         },
-    )
+    );
+    step.boxed()
+}
+
+/// Lets a step edit one more block, and then select or exclude that block.
+fn aimed(step: BoxedStrategy<Step>) -> impl Strategy<Value = Step> {
+    const EDITS: &[fn(usize) -> Edit] = &[
+        Edit::Update,
+        Edit::Replace,
+        Edit::Resize,
+        Edit::Switch,
+        Edit::Remove,
+        Edit::Move,
+    ];
+    const SELECTIONS: &[fn(usize) -> Selection] = &[Selection::Block, Selection::FirstInstance];
+
+    let command = prop_oneof![2 => Just(Command::Apply), 1 => Just(Command::Destroy)];
+    let excludes = prop::bool::weighted(0.25);
+    let parts = (
+        step,
+        NUMBER,
+        select(EDITS),
+        select(SELECTIONS),
+        command,
+        excludes,
+    );
+    parts.prop_map(|(mut step, number, edit, selection, command, excludes)| {
+        step.edits.push(edit(number));
+        step.command = command;
+        step.flags.target = (!excludes).then_some(selection(number));
+        step.flags.exclude = excludes.then_some(selection(number));
+        step
+    })
 }
 
 fn command(taste: &mut Taste) -> BoxedStrategy<Command> {
@@ -275,7 +333,7 @@ fn command(taste: &mut Taste) -> BoxedStrategy<Command> {
         (0..4usize).prop_map(Command::Rerun),
         (0..4usize).prop_map(Command::LateJob),
     ];
-    if taste.is_team {
+    if taste.is_team() {
         return prop_oneof![2 => Just(Command::Apply), 2 => on_branch, 1 => old_job].boxed();
     }
 
@@ -301,7 +359,7 @@ fn flags(taste: &mut Taste) -> impl Strategy<Value = Flags> + use<> {
         taste.maybe(3, selection.clone()),
         taste.maybe(6, selection),
         taste.maybe(12, NUMBER.boxed()),
-        prop::bool::weighted(if taste.is_team { 0.85 } else { 0.1 }),
+        prop::bool::weighted(if taste.is_team() { 0.85 } else { 0.1 }),
     );
     parts.prop_map(
         |(refresh, target, exclude, replace, skips_unmerged)| Flags {
