@@ -46,6 +46,7 @@ use rustc_hash::FxHashMap;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
+use undecided::Deciders;
 use undecided::UndecidedContainers;
 
 /// All declared nodes and their edges. A node is identified by its index in the order of the
@@ -153,7 +154,7 @@ impl ResourceGraph {
         let moved_elsewhere = rules.add_former_addresses(records, &graph, &mut nodes);
         rules.add_skipped_protections(&graph, &mut nodes);
 
-        let renewed = graph.needed(created_first(&nodes, records));
+        let renewed = graph.needed(created_first(&nodes, declared, &graph, records));
         let instances = provider_instances(declared, &installed, &spelling)?;
         let outputs = declared.outputs.clone();
 
@@ -651,7 +652,12 @@ fn provider_instances(
 
 /// Returns the indexes of the nodes that have or inherit `create_before_destroy`, or whose records
 /// have it.
-fn created_first(nodes: &[GraphNode], records: &Records) -> Vec<usize> {
+fn created_first(
+    nodes: &[GraphNode],
+    declared: &Declarations,
+    graph: &Graph,
+    records: &Records,
+) -> Vec<usize> {
     // A record may be about to move, so it is looked for under all addresses that a node has had.
     let marked: BTreeMap<&Address, &Record> = records
         .values()
@@ -659,13 +665,26 @@ fn created_first(nodes: &[GraphNode], records: &Records) -> Vec<usize> {
         .flat_map(|stored| stored.addresses().map(|address| (address, &stored.value)))
         .collect();
 
+    // The resources of an undecided loop have no nodes yet, so their records pass it on.
+    let mut undecided = Deciders::default();
+    if declared.conventions.keeps_recorded_lifecycle {
+        undecided.add(&declared.open);
+    }
+    let waiting = marked.values().filter(|record| {
+        let mut loops = undecided.around(record.addr.as_str());
+        graph.index(&record.addr).is_none() && loops.next().is_some()
+    });
+    let used_by_waiting = BTreeSet::from_iter(waiting.flat_map(|it| it.dependencies.iter()));
+
     let mut indexes = Vec::new();
     for (index, GraphNode { decl, .. }) in nodes.iter().enumerate() {
         let mut addresses = std::iter::once(&decl.address).chain(&decl.extras.from);
+        let is_inherited = decl.extras.inherits_create_first
+            || addresses.clone().any(|it| used_by_waiting.contains(it));
         let record = addresses.find_map(|address| marked.get(address).copied());
 
         let lifecycle = decl.extras.lifecycle.recorded_lifecycle(record);
-        if lifecycle.create_before_destroy || decl.extras.inherits_create_first {
+        if lifecycle.create_before_destroy || is_inherited {
             indexes.push(index);
         }
     }

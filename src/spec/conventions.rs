@@ -41,6 +41,9 @@ pub struct Conventions {
     /// True if the summary of a plan leaves out the drift that leads to no change. In CUE, "a
     /// resource whose attributes changed, or whose object is gone, is drift".
     pub counts_harmless_drift: bool,
+    /// True if the record of a resource in an undecided loop says how to replace what it uses. In
+    /// CUE, the settings of `$lifecycle` "stay in force when you delete the line".
+    pub keeps_recorded_lifecycle: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -90,6 +93,7 @@ impl Conventions {
         carries_writes: false,
         always_reads_data: false,
         counts_harmless_drift: false,
+        keeps_recorded_lifecycle: true,
         syntax: Syntax::Cue,
     };
 
@@ -112,6 +116,7 @@ impl Conventions {
         carries_writes: true,
         always_reads_data: true,
         counts_harmless_drift: true,
+        keeps_recorded_lifecycle: false,
         syntax: Syntax::Terraform,
     };
 }
