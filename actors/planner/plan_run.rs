@@ -149,7 +149,7 @@ impl<'a> PlanRun<'a> {
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
 
-        let is_whole = self.results.left_out.is_empty() && self.context.findings.branch.is_none();
+        let is_whole = self.results.is_whole(self.context, &self.options);
         if !destroy && !drift {
             self.leave_renewals().await?;
         }

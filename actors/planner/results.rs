@@ -6,6 +6,7 @@ use crate::branch::{Foreign, Scope};
 use crate::graph::ResourceGraph;
 use crate::graph::undecided::Deciders;
 use crate::node::plan::{Entry, PlannedNode, WorkReport};
+use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::record_index::RecordIndex;
 use crate::run::RunError;
@@ -91,6 +92,14 @@ impl PlanResults {
         coverage.leave_out(&self.left_out, Outside::Unselected);
         coverage.leave_out(&self.held, Outside::LaterRound);
         coverage
+    }
+
+    /// Returns true if the plan covers the whole root. Even a `-target` that needs every resource
+    /// leaves out the policies, and the outputs that read no resource.
+    pub(super) fn is_whole(&self, context: &RunContext, options: &Options) -> bool {
+        self.left_out.is_empty()
+            && context.findings.branch.is_none()
+            && !matches!(options.selection, Selection::Only(_))
     }
 
     /// Returns true if the plan covers all nodes that a container waits for.

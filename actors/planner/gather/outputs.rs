@@ -90,7 +90,7 @@ async fn compare(
 
     // A partial plan changes only the outputs that follow from its part.
     let branch = context.findings.branch.as_ref();
-    let is_partial = !results.left_out.is_empty() || branch.is_some();
+    let is_partial = !results.is_whole(context, options);
     let mut wanted = if is_partial {
         recorded.clone()
     } else {

@@ -198,6 +198,12 @@ impl Expectation {
 
     fn shortfall_of_item(&self, item: Item, after: &Inventory) -> Option<String> {
         let entries = Vec::from_iter(after.entries_of(item));
+
+        // A saved plan "stays valid while colleagues change other resources", and a destroy has
+        // planned nothing for a resource without a record.
+        if self.job.is_destroy && !self.start.entries_of(item).any(|it| it.is_recorded) {
+            return None;
+        }
         if self.job.is_destroy || item.standing != Standing::Declared {
             let left = entries.iter().find(|it| it.is_recorded)?;
             return Some(format!("{} is left", left.address));
