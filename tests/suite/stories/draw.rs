@@ -31,7 +31,7 @@ type Choice<T> = (u32, BoxedStrategy<T>);
 enum Theme {
     /// Small edits on branches, which `main` keeps out of the way of.
     Team,
-    /// Commands that select the block which was edited last, often in a module.
+    /// Commands that select the block which was edited last, which mostly has instances.
     Selections,
     Any,
 }
@@ -147,6 +147,10 @@ fn block(
         just(2, Shape::ForEach),
         just(1, Shape::Loop),
     ]);
+    let shape = match taste.theme {
+        Theme::Selections => prop_oneof![shape, Just(Shape::Count), Just(Shape::ForEach)].boxed(),
+        Theme::Team | Theme::Any => shape,
+    };
     let edges = vec(edge.clone(), 0..3);
     let is_far = taste.one_of(vec![just(8, false), just(1, true)]);
     let parts = (shape, any::<bool>(), is_far, lifecycle.clone(), edges);

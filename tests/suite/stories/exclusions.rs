@@ -4,7 +4,7 @@
 //! entry here, and keep the script.
 
 use super::evidence::Evidence;
-use super::script::{Command, Route, Shape};
+use super::script::{Command, Flags, Route, Shape};
 use crate::support::judge::{Invariant, Object, Verb, Violation};
 
 pub(super) struct Exclusion {
@@ -81,8 +81,9 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Contained,
         what: UNDONE,
         fits: |seen| {
-            let last = seen.repository.old_job(0).flags;
-            seen.job.is_delayed && last.skips_unmerged && last.selection().is_some()
+            let both = [seen.job.flags, seen.repository.old_job(0).flags];
+            let has_both_flags = |it: &Flags| it.skips_unmerged && it.selection().is_some();
+            seen.job.is_delayed && both.iter().any(has_both_flags)
         },
     },
     Exclusion {

@@ -243,9 +243,13 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
         // In CUE, an output over the instances of a module counts as reading all that is in them.
         let reads_all = seen.root.language == Language::Cue && seen.root.is_in_module(number);
 
+        // An output over a `Loop` also reads block 0, which may be "still to be created or moved".
+        let is_decided = |it: &Resource| it.shape != Shape::Loop || exists(seen.root.at(0));
+        let resource = seen.root.resources.get(&number);
+
         // "A list or a string has no keys, so the second branch leaves such an output alone."
         !seen.repository.may_hold_output(seen.job, number)
-            && seen.root.resources.get(&number).is_some_and(exists)
+            && resource.is_some_and(|it| exists(it) && is_decided(it))
             && (!reads_all || resources.all(|it| !seen.root.is_in_module(it.number) || exists(it)))
     })
 }
