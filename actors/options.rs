@@ -177,6 +177,11 @@ pub struct Imported {
 }
 
 impl Options {
+    /// Returns true with `-only`.
+    pub(crate) fn is_targeted(&self) -> bool {
+        matches!(self.selection, Selection::Only(_))
+    }
+
     /// Returns true if the plan destroys everything.
     pub fn destroys(&self) -> bool {
         self.goal == RunGoal::Destroy

@@ -9,6 +9,7 @@ use crate::evaluator::state::ConfigMatch;
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
+use pravo_plan::saved::Selection;
 use pravo_spec::{NodeView, OutputDecl};
 use std::collections::{HashMap, HashSet};
 
@@ -131,6 +132,22 @@ impl UnappliedLoops {
     }
 }
 
+/// Returns true if an output names only loops without instances, and `-only` names them all.
+pub(super) fn reads_only_empty_targets(
+    graph: &ResourceGraph,
+    output: &OutputDecl,
+    selection: &Selection,
+) -> bool {
+    let Selection::Only(names) = selection else {
+        return false;
+    };
+    let is_named = |name: &String| {
+        let mut loops = names.iter().filter_map(|it| loop_around(graph, it));
+        loops.any(|it| it == *name)
+    };
+    output.dependencies.is_empty() && !output.loops.is_empty() && output.loops.iter().all(is_named)
+}
+
 fn has_key(graph: &ResourceGraph, address: &Address) -> bool {
     let instance = graph.spelling.instance(address);
     instance.is_some_and(|it| it.key.is_some())
@@ -147,9 +164,17 @@ pub(super) fn must_exist(graph: &ResourceGraph, index: usize) -> bool {
 /// the text still has one, or in CUE that of the outermost struct around it.
 fn loop_around(graph: &ResourceGraph, address: &Address) -> Option<String> {
     if let Some(instance) = graph.spelling.instance(address) {
-        let is_declared =
-            graph.index(address).is_some() || graph.undeclared.is_empty_block(address, &|_| false);
-        return is_declared.then(|| instance.block());
+        let is_declared = |it: &Address| {
+            graph.index(it).is_some() || graph.undeclared.is_empty_block(it, &|_| false)
+        };
+        if is_declared(address) {
+            return Some(instance.block());
+        }
+
+        // The block may have moved in the same edit.
+        let moved = graph.undeclared.fate(address, &instance.kind)?.address;
+        let instance = graph.spelling.instance(&moved)?;
+        return is_declared(&moved).then(|| instance.block());
     }
     outermost_struct(address)
 }

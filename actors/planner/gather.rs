@@ -111,7 +111,7 @@ pub(super) async fn gather(
     );
     let is_selected = !matches!(options.selection, Selection::All);
     if is_selected || branch.is_none() && options.goal != RunGoal::RefreshOnly {
-        warnings.extend(announce::partial(graph, results));
+        warnings.extend(announce::partial(graph, results, options));
     }
     warnings.extend(announce::nothing_declared(graph, &changes, options));
     if options.goal == RunGoal::Drift {

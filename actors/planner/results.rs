@@ -97,9 +97,7 @@ impl PlanResults {
     /// Returns true if the plan covers the whole root. Even a `-target` that needs every resource
     /// leaves out the policies, and the outputs that read no resource.
     pub(super) fn is_whole(&self, context: &RunContext, options: &Options) -> bool {
-        self.left_out.is_empty()
-            && context.findings.branch.is_none()
-            && !matches!(options.selection, Selection::Only(_))
+        self.left_out.is_empty() && context.findings.branch.is_none() && !options.is_targeted()
     }
 
     /// Returns true if the plan covers all nodes that a container waits for.

@@ -38,6 +38,9 @@ pub struct Summary {
     /// Nodes that `-only` or `-except` leave out. They count neither as planned nor as skipped.
     #[serde(default)]
     pub left_out: usize,
+    /// True with `-only`, which leaves out policies and outputs even if it takes all nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_targeted: bool,
     /// Nodes and records that wait for the next apply. They are neither planned nor skipped.
     #[serde(default)]
     pub held: usize,
@@ -99,6 +102,11 @@ fn is_zero(count: &usize) -> bool {
 }
 
 impl Summary {
+    /// Returns true if the user has selected only a part of the root.
+    pub fn is_partial(&self) -> bool {
+        self.left_out > 0 || self.is_targeted
+    }
+
     /// Counts the actions of one entry.
     pub fn count(&mut self, change: &Change) {
         self.destroy += change.extras.deposed.len();
@@ -171,7 +179,7 @@ impl Summary {
             _ if self.waits_for_branches => {
                 "Nothing can be applied now, but changes wait for other branches.".to_owned()
             }
-            _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
+            _ if self.is_partial() => "No changes in the selected part.".to_owned(),
             _ if self.refresh_off && self.refreshed > 0 => {
                 format!("{matches} Only data sources were read.")
             }

@@ -162,7 +162,7 @@ impl<'a> Document<'a> {
             },
             mode: header.mode,
             refresh: &header.refresh,
-            partial: plan.summary.left_out > 0,
+            partial: plan.summary.is_partial(),
             providers: &plan.providers,
             changes: entries(plan, entry_filter, secrets),
             outputs: outputs.collect(),

@@ -154,7 +154,7 @@ fn notation(syntax: Syntax, style: Style, signs: Signs) -> Box<dyn Notation> {
 pub fn conclusion(plan: &Plan) -> String {
     if plan.shows_anything() {
         plan.summary.plan_line()
-    } else if plan.is_destroy() && plan.summary.left_out == 0 {
+    } else if plan.is_destroy() && !plan.summary.is_partial() {
         "No changes. The state holds nothing that could be destroyed.".to_owned()
     } else {
         plan.summary.no_changes_sentence(plan.header.syntax)

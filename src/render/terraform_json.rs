@@ -182,7 +182,7 @@ pub fn document(saved: &SavedPlanData, surroundings: &Surroundings, redact: bool
         checks,
         timestamp: &plan.header.created,
         applyable: plan.has_work(),
-        complete: plan.coverage(&[]).is_whole(),
+        complete: plan.coverage(&[]).is_whole() && !plan.summary.is_partial(),
         errored: false,
     };
     json!(document)

@@ -138,13 +138,24 @@ pub(super) fn awaiting_provider(graph: &ResourceGraph, awaiting: &[Address]) -> 
 }
 
 /// Returns a warning if `-only` or `-except` left something out.
-pub(super) fn partial(graph: &ResourceGraph, results: &PlanResults) -> Option<String> {
+pub(super) fn partial(
+    graph: &ResourceGraph,
+    results: &PlanResults,
+    options: &Options,
+) -> Option<String> {
     let names = Vec::from_iter(results.unselected());
-    (!names.is_empty()).then(|| {
-        format!(
+    if !names.is_empty() {
+        return Some(format!(
             "this plan is partial; it leaves out these, which may have changes: {}",
             graph.list(names)
-        )
+        ));
+    }
+
+    let has_more =
+        !graph.rules.is_empty() || graph.outputs.iter().any(|it| it.dependencies.is_empty());
+    (options.is_targeted() && has_more).then(|| {
+        "this plan is partial; it leaves out the policies, and the outputs that read no resource"
+            .to_owned()
     })
 }
 

@@ -6,7 +6,9 @@ use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::EphemeralReader;
 use crate::node::upgrade::upgrade_records;
 use crate::options::Options;
-use crate::planner::changed_objects::{ChangedObjects, UnappliedLoops, must_exist};
+use crate::planner::changed_objects::{
+    ChangedObjects, UnappliedLoops, must_exist, reads_only_empty_targets,
+};
 use crate::planner::context::RunContext;
 use crate::planner::results::PlanResults;
 use crate::recorded_outputs::recorded_outputs;
@@ -136,7 +138,8 @@ async fn compare(
                 is_of_branch(output, branch, changed, context, results, options)
             }
             (None, Some(changed)) if is_targeted => {
-                is_of_selection(output, changed, &unapplied, graph, results).await?
+                reads_only_empty_targets(graph, output, &options.selection)
+                    || is_of_selection(output, changed, &unapplied, graph, results).await?
             }
             _ => !reads_left_out(output, results),
         };

@@ -38,6 +38,7 @@ pub(super) fn count(
         open: !work.postponed.open.is_empty(),
         left: left(graph, results, input, &work.postponed),
         waits_for_branches: work.postponed.waits_for_branches,
+        is_targeted: input.is_targeted(),
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == RunGoal::RefreshOnly,
         lacks_refresh_age: *graph.default_age == Age::Always

@@ -114,7 +114,7 @@ impl Specification {
         calls.declare_rules(&mut view, &edges)?;
 
         let nodes = declare::nodes(&mut view, &found, &mut graph, &instances, &calls, &edges)?;
-        let outputs = declare::outputs(&mut view, &found, &graph, &edges)?;
+        let outputs = declare::outputs(&mut view, &found, &graph, &calls, &edges)?;
         let mut open =
             OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open_values)?;
         open.extend(calls.containers(&edges));

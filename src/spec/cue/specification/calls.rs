@@ -186,6 +186,19 @@ impl Calls {
         &self.list[part.call].found.path
     }
 
+    /// Returns the paths of the outputs that name no resource, no call and no input.
+    pub(super) fn outputs_without_resources(&self, view: &mut View) -> Vec<Path> {
+        let mut paths = Vec::new();
+        for call in &self.list {
+            for (declared, output) in call.module.outputs.iter().zip(&call.outline.outputs) {
+                if output.blocks.is_empty() && output.edges.inputs.is_empty() {
+                    paths.push(call.path_to(view, &[OUTPUTS, &declared.name]));
+                }
+            }
+        }
+        paths
+    }
+
     /// Describes a part that has no record.
     pub(super) fn ephemeral(&self, part: Part, kind: Kind) -> Ephemeral {
         let call = &self.list[part.call];

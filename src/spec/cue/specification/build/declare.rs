@@ -222,8 +222,10 @@ pub(super) fn outputs(
     view: &mut View,
     found: &[KindStruct],
     graph: &Graph<Label>,
+    calls: &Calls,
     edges: &Edges,
 ) -> Result<Vec<OutputDecl>, SpecErrors> {
+    let constants = calls.outputs_without_resources(view);
     let mut outputs = Vec::new();
     let all = found.iter().filter(|it| it.kind == Kind::Output);
     for (declared, reads) in all.zip(&edges.outputs) {
@@ -237,7 +239,7 @@ pub(super) fn outputs(
             // An output counts as sensitive unless its flag is definitely false.
             sensitive: flag != Some(Shape::Bool(false)),
             dependencies: edges.sorted(reads.iter().copied()),
-            loops: fields_named_by(view, graph, &declared.path),
+            loops: fields_named_by(view, graph, &declared.path, &constants),
             position: declared.position.clone(),
         });
     }
@@ -245,8 +247,13 @@ pub(super) fn outputs(
 }
 
 /// Returns the top-level fields that a value refers to, also through plain fields. An empty loop
-/// looks like plain data, so no edge leads to it.
-fn fields_named_by(view: &mut View, graph: &Graph<Label>, path: &[Label]) -> Vec<String> {
+/// looks like plain data, so no edge leads to it. References into the `constants` do not count.
+fn fields_named_by(
+    view: &mut View,
+    graph: &Graph<Label>,
+    path: &[Label],
+    constants: &[Vec<Label>],
+) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let mut open = vec![path.to_vec()];
     while let Some(path) = open.pop() {
@@ -259,6 +266,7 @@ fn fields_named_by(view: &mut View, graph: &Graph<Label>, path: &[Label]) -> Vec
         }
     }
 
+    seen.retain(|path| !constants.iter().any(|it| path.starts_with(it)));
     let tops = seen.iter().filter_map(|it| view.address(it.get(..1)?));
     Vec::from_iter(BTreeSet::from_iter(tops.map(|it| it.to_string())))
 }
