@@ -73,7 +73,7 @@ pub fn ties(
     ties
 }
 
-/// Finds the direct uses. A record whose delete is tied keeps its own uses, so those count too.
+/// Finds the direct uses. An old object that has to stay keeps its own uses, so those count too.
 fn direct(
     changes: &Destroying<'_>,
     users: &[&Record],
@@ -113,7 +113,10 @@ fn direct(
                 if *change.address != user.addr && (has_object || is_deleted) {
                     ties.push(change.tie(TieKind::Uses, &user.addr, outside));
                 }
-                if is_deleted && kept.insert(change.address) {
+
+                let stays_deposed = has_object
+                    && verdict(TieKind::Uses, outside, change.effect) == Verdict::KeepOld;
+                if (is_deleted || stays_deposed) && kept.insert(change.address) {
                     open.extend(records.record(change.address).map(|it| (user, it)));
                 }
             }
