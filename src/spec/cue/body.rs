@@ -79,6 +79,21 @@ pub(crate) enum Open {
 }
 
 impl Body {
+    /// Returns true if no part of it is open.
+    pub(crate) fn is_concrete(&self) -> bool {
+        match self {
+            Self::List(items) => items.iter().all(|it| it.body.is_concrete()),
+            Self::Struct(entries) => {
+                let mut bodies = entries.iter().map(|it| it.body.as_ref());
+                bodies.all(|it| it.is_some_and(Self::is_concrete))
+            }
+            Self::Open(_) | Self::Unfit { .. } => false,
+            Self::Null | Self::Bool(_) | Self::Number(_) | Self::String(_) | Self::Foreign(_) => {
+                true
+            }
+        }
+    }
+
     /// Returns the fields of a struct; none for anything else.
     pub(crate) fn entries(&self) -> &[Entry] {
         match self {

@@ -117,7 +117,7 @@ impl Specification {
         let mut path = self.output_paths[number].clone();
         path.push(self.view.ev.string_label("value"));
         let body = self.extract(&path, None, |e, path, v| e.value_at(path, v));
-        self.check_output(number, &path)?;
+        self.check_output(number, &path, body.as_ref().is_ok_and(Body::is_concrete))?;
         let sensitive = self.is_sensitive_output(number, &path)?;
         let body = body?;
         let output = &self.outputs[number];
@@ -407,7 +407,12 @@ impl Specification {
 
     /// Checks that an output which reads a sensitive value is marked sensitive, and that it reads
     /// no write-only value.
-    fn check_output(&mut self, number: usize, path: &[Label]) -> Result<(), SpecErrors> {
+    fn check_output(
+        &mut self,
+        number: usize,
+        path: &[Label],
+        is_concrete: bool,
+    ) -> Result<(), SpecErrors> {
         self.check_recorded_value(path)?;
         let mut hits = self.graph.sources(path, &mut self.view);
         hits.retain(|it| it.node < self.nodes.len());
@@ -420,11 +425,13 @@ impl Specification {
             let names: Vec<&str> = labels.iter().map(String::as_str).collect();
 
             // A loop without elements refers to all that its body names, although no value flows.
+            // While a part of the value is open, only those references can tell.
             let needs_mark = !self.outputs[number].sensitive
                 && secret::reads_sensitive(&block, &names)
-                && !self
-                    .secret_parts(Secrecy::Sensitive, Scope::Data, path)
-                    .is_empty();
+                && !(is_concrete
+                    && self
+                        .secret_parts(Secrecy::Sensitive, Scope::Data, path)
+                        .is_empty());
 
             let output = &self.outputs[number];
             let (name, read) = (&output.address, self.view.text(&self.path_of_hit(&hit)));
