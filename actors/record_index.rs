@@ -5,7 +5,7 @@ use pravo_model::{Address, Record};
 use pravo_plan::coverage::uses::RecordedUses;
 use pravo_plan::usage::{UsageGraph, users_of};
 use pravo_store::{Records, Versioned};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
 
 /// Records by address and by node index. Cloning is cheap, and a clone does not see later changes.
@@ -139,6 +139,26 @@ impl RecordIndex {
         }
         pairs
     }
+
+    /// Returns the blocks of the `used` nodes on which a node no longer depends, even indirectly.
+    fn blocks_that_text_drops(&self, node: usize, used: &BTreeSet<&Address>) -> BTreeSet<String> {
+        let graph = &self.graph.graph;
+        let declared = used.iter().filter(|it| self.graph.index(it).is_some());
+        let mut blocks = BTreeSet::from_iter(declared.filter_map(|it| self.block_of(it)));
+
+        let (mut open, mut seen) = (VecDeque::from([node]), HashSet::new());
+        while let Some(next) = open.pop_front().filter(|_| !blocks.is_empty()) {
+            if let Some(block) = self.block_of(graph.address(next)) {
+                blocks.remove(&block);
+            }
+            open.extend(graph.upstream(next).iter().filter(|it| seen.insert(**it)));
+        }
+        blocks
+    }
+
+    fn block_of(&self, address: &Address) -> Option<String> {
+        Some(self.graph.spelling.instance(address)?.block())
+    }
 }
 
 impl RecordedUses for RecordIndex {
@@ -147,7 +167,7 @@ impl RecordedUses for RecordIndex {
     }
 
     /// A state file has edges only between blocks, so its records seem to use all instances. Where
-    /// both ends of such an edge are declared, the text says if it is one.
+    /// the text still has an edge between the two blocks, it says which instances those are.
     fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
         let mut used = pravo_plan::usage::through_records(record.all_dependencies(), |node| {
             Some(&self.get(node)?.value)
@@ -156,7 +176,11 @@ impl RecordedUses for RecordIndex {
         if record.is_taken_over()
             && let Some(index) = self.graph.index(&record.addr)
         {
-            used.retain(|address| self.graph.index(address).is_none());
+            let dropped = self.blocks_that_text_drops(index, &used);
+            let is_dropped = |it| {
+                !dropped.is_empty() && self.block_of(it).is_some_and(|it| dropped.contains(&it))
+            };
+            used.retain(|it| self.graph.index(it).is_none() || is_dropped(*it));
             used.extend(
                 self.graph
                     .with_indirect(self.graph.nodes[index].dependencies.iter()),
