@@ -48,7 +48,12 @@ impl PlanScope {
         scope
             .created
             .extend(applied.filter_map(|it| graph.index(&it.address)));
-        for index in plan.reads.keys().filter_map(|it| graph.index(it)) {
+
+        // The plan has not evaluated a resource that an earlier part has destroyed.
+        let removed = plan.applied_changes.iter().filter(|it| it.removed);
+        let removed = BTreeSet::from_iter(removed.map(|it| &it.address));
+        let reads = plan.reads.keys().filter(|it| !removed.contains(it));
+        for index in reads.filter_map(|it| graph.index(it)) {
             let key = &graph.nodes[index].decl.resource_type.provider_key;
             if scope.nodes.insert(index) && graph.instances.contains_key(&**key) {
                 scope.providers.insert(key.to_string());
