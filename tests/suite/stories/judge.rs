@@ -240,16 +240,23 @@ fn output_left_by_a_part(seen: &Evidence) -> Option<String> {
         let number = output.trim_start_matches('o').parse().unwrap();
         let mut resources = seen.root.resources.values();
 
-        // In CUE, an output over the instances of a module counts as reading all that is in them.
-        let reads_all = seen.root.language == Language::Cue && seen.root.is_in_module(number);
+        // An output over the instances of a module counts as reading all that is in them.
+        let reads_all = seen.root.is_in_module(number);
 
         // An output over a `Loop` also reads block 0, which may be "still to be created or moved".
         let is_decided = |it: &Resource| it.shape != Shape::Loop || exists(seen.root.at(0));
         let resource = seen.root.resources.get(&number);
 
+        // In CUE, a `$from` goes with the last instance, and no name is left to tie the output to
+        // the records.
+        let has_lost_its_from = |it: &Resource| {
+            let is_moved = !it.labels.former.is_empty();
+            seen.root.language == Language::Cue && is_moved && it.keys().is_empty()
+        };
+
         // "A list or a string has no keys, so the second branch leaves such an output alone."
         !seen.repository.may_hold_output(seen.job, number)
-            && resource.is_some_and(|it| exists(it) && is_decided(it))
+            && resource.is_some_and(|it| exists(it) && is_decided(it) && !has_lost_its_from(it))
             && (!reads_all || resources.all(|it| !seen.root.is_in_module(it.number) || exists(it)))
     })
 }

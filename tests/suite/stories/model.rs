@@ -162,7 +162,7 @@ impl Expectation {
         // apply".
         let [was, is] = [&run.before, &run.after].map(|it| it.outputs.get("sizes"));
         let has_target = self.job.flags.target.is_some() && !self.job.is_destroy;
-        if has_target && was.is_some() && was != is {
+        if has_target && was != is {
             return Some(format!("-target has written the output sizes: {is:?}"));
         }
         if !self.is_whole || !run.has_succeeded() {

@@ -7,7 +7,7 @@ use super::play::{Outcome, play};
 use super::repository::Job;
 use super::root::Root;
 use super::script::{
-    Command, Edge, Edit, Language, Refresh, Route, Setting, Shape, Step, Story, Via,
+    Command, Edge, Edit, Language, Refresh, Route, Selection, Setting, Shape, Step, Story, Via,
 };
 use crate::support::judge::{Invariant, Object, Violation};
 use regex::Regex;
@@ -94,6 +94,17 @@ const ALLOWED: &[Allowed] = &[
             has_planned_move && it.cue.job.branch.is_some() && !it.folder.has_succeeded
         },
     ),
+    // A folder knows a block without instances. In CUE, nothing is left of it.
+    ("A typo must not look like an empty plan", |it| {
+        let text = it.cue.job.text();
+        let names_empty_block = match it.cue.job.flags.selection() {
+            Some(Selection::Block(number) | Selection::FirstInstance(number)) => {
+                text.instances_of(text.at(number)).is_empty()
+            }
+            Some(Selection::ModuleInstance) | None => false,
+        };
+        names_empty_block && !it.cue.has_succeeded && it.cue.changed.is_empty()
+    }),
     // In a folder, a setting ends with its line.
     ("They stay in force when you delete the line", |it| {
         let destroys_no_more =

@@ -106,7 +106,12 @@ impl Player {
 
     fn import_by_command(&mut self, number: usize) -> Result<(), Stop> {
         let entry = self.first_record(number);
-        let is_plain = |it: &Entry| it.item.standing == Standing::Declared && it.is_at_home;
+        let objects = self.snapshot().objects;
+        let is_plain = |it: &Entry| {
+            it.item.standing == Standing::Declared
+                && it.is_at_home
+                && objects.contains_key(&it.object.id)
+        };
         let Some(entry) = entry.filter(is_plain) else {
             return Ok(());
         };
