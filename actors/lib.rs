@@ -43,7 +43,6 @@ mod secrets;
 mod session;
 mod supervision;
 mod transaction;
-mod trunk;
 mod writes;
 
 pub use earlier_rounds::EarlierWork;
@@ -61,14 +60,10 @@ pub use planner::refuse_commands;
 pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};
 pub use replay::{CommitContent, Replay, SkippedText};
-pub use run::{Applied, Drift, ErrorKind, GivenValues, RunError, TrialPlan};
+pub use run::{Applied, Drift, ErrorKind, GivenValues, RunError, TrialPlan, beyond_saved_plan};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths, recorded_paths};
 pub use session::{Session, SessionInputs};
-pub use trunk::{
-    Ancestry, CommitHeader, CommitRange, CommitRelation, CommitRole, TrunkOptions,
-    beyond_saved_plan, older_commit,
-};
 pub use writes::WritePolicy;
 
 /// Re-exports the options for finding and starting plugins.

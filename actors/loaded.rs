@@ -2,10 +2,10 @@
 
 use crate::options::Options;
 use crate::run::RunError;
-use crate::trunk::is_ranked;
 use crate::writes::WritePolicy;
 use pravo_model::{Holder, Lock, NewestJobMark, Outputs, Spelling, TransactionId};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
+use pravo_team::is_ranked;
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.

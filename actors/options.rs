@@ -5,12 +5,12 @@ use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
-use crate::trunk::TrunkOptions;
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
 use pravo_plan::{Change, Refresh};
 use pravo_store::RetryBudget;
+use pravo_team::TrunkOptions;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -8,6 +8,7 @@ use pravo_model::{
     TransactionId,
 };
 use pravo_store::LockError;
+use pravo_team::Refusal;
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
@@ -315,5 +316,42 @@ impl Applied {
             text.push_str(&format!(", {} forgotten", self.forgotten));
         }
         text
+    }
+}
+
+impl From<Refusal> for RunError {
+    fn from(refusal: Refusal) -> Self {
+        let mut diagnostic = Diagnostic::error(refusal.to_string());
+        if let Some(help) = refusal.help() {
+            diagnostic.add_help(help);
+        }
+
+        let code = match refusal {
+            Refusal::Superseded { .. } => codes::SUPERSEDED,
+            _ => codes::OLDER_COMMIT,
+        };
+        job_order_error(diagnostic, code)
+    }
+}
+
+/// Returns the error of a job that may not plan again in place of its saved plan, for these
+/// reasons.
+pub fn beyond_saved_plan(reasons: &[String]) -> RunError {
+    let mut diagnostic =
+        Diagnostic::error("saved plan is stale, and no new plan can stand in for it:");
+    for reason in reasons {
+        diagnostic.add_cause("- ", Diagnostic::error(reason));
+    }
+    job_order_error(
+        diagnostic.with_help("run this job again, from its plan on"),
+        codes::BEYOND_SAVED_PLAN,
+    )
+}
+
+/// Returns the error of a job that has to stop for another. Planning again would not help.
+pub(crate) fn job_order_error(diagnostic: Diagnostic, code: &'static str) -> RunError {
+    RunError {
+        error_kind: ErrorKind::Stale,
+        diagnostics: vec![diagnostic.with_code(code)],
     }
 }

@@ -18,7 +18,6 @@ pub(crate) use progress::Advance;
 use crate::recovery::{self, OwnFile};
 use crate::run::{ErrorKind, RunError};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
-use crate::trunk::TrunkOptions;
 use actix::{
     Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
@@ -32,6 +31,7 @@ use pravo_model::{
 };
 use pravo_store::recovery::{FailedWrite, Recovery};
 use pravo_store::{Error, Locker, OpenTransaction, SealUnchanged, State, Version};
+use pravo_team::{Scope, TrunkOptions};
 use progress::Progress;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -61,7 +61,7 @@ pub(crate) struct Transaction {
     plan: Option<String>,
     approvals: Vec<Approval>,
     /// The rules by which a plan gives way to a newer job, instead of moving or importing.
-    trunk: Option<TrunkOptions>,
+    trunk: Option<(TrunkOptions, Scope)>,
     _guard: EndGuard,
 }
 
@@ -103,7 +103,7 @@ impl Transaction {
     }
 
     /// Makes it the transaction of a job that may have to give way.
-    pub(crate) fn on_trunk(self, trunk: Option<TrunkOptions>) -> Self {
+    pub(crate) fn on_trunk(self, trunk: Option<(TrunkOptions, Scope)>) -> Self {
         Self { trunk, ..self }
     }
 
@@ -176,7 +176,6 @@ pub(crate) struct Begin {
     pub(crate) branch: Option<BranchEdits>,
     /// The digest of its plan, if that was saved.
     pub(crate) plan_digest: Option<String>,
-    pub(crate) is_selected: bool,
 }
 
 impl Handler<Begin> for Transaction {
@@ -189,7 +188,6 @@ impl Handler<Begin> for Transaction {
             outputs: begin.outputs,
             branch: begin.branch,
             plan_digest: begin.plan_digest,
-            is_selected: begin.is_selected,
             ..self.new_log_entry()
         };
 

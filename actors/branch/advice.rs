@@ -5,8 +5,7 @@
 use super::foreign::{Author, Foreign, Item, Undo};
 use super::{Branch, EditScope, Scope};
 use crate::codes;
-use crate::run::RunError;
-use crate::trunk::job_order_error;
+use crate::run::{RunError, job_order_error};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::text::one_line;
 use pravo_model::{Address, Diagnostic, Mode};

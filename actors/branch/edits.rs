@@ -7,13 +7,13 @@ use super::writers::{History, LastWrite};
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
 use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
-use crate::trunk::{Ancestry, is_later_push};
 use pravo_model::branch::{BranchEdits, BranchName, MergeStatus, PlannedEdit};
 use pravo_model::policy::PolicyChange;
 use pravo_model::{Address, Data, Mode, Record};
 use pravo_plan::outputs::parts::OutputPart;
 use pravo_plan::{Action, Change, Plan, usage};
 use pravo_store::Records;
+use pravo_team::{Ancestry, is_later_push};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -7,17 +7,16 @@ use super::owner::{Owner, Position, Writer};
 use super::settle::{EndedNotes, NoteReader};
 use super::writers::{History, LastWrite};
 use super::{Branch, ChangedFiles, CommitConfig, Foreign, Item, Recorded, Scope, foreign};
-use crate::codes;
 use crate::evaluator::state::ConfigMatch;
 use crate::graph::TakenBack;
 use crate::run::RunError;
-use crate::trunk::{Ancestry, CommitRelation, job_order_error};
 use pravo_model::branch::{BranchName, ConfigDigests, MergeStatus};
-use pravo_model::transaction::{Commit, short_hash};
-use pravo_model::{Address, Diagnostic, NewestJobMark, Record};
+use pravo_model::transaction::Commit;
+use pravo_model::{Address, Record};
 use pravo_plan::outputs::parts::OutputPart;
 use pravo_plan::saved::Selection;
 use pravo_store::Records;
+use pravo_team::{Ancestry, Refusal};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -33,6 +32,8 @@ pub struct MainCheckout {
     pub bases: BTreeMap<String, CommitConfig>,
     /// True if the clone lacks older commits.
     pub is_shallow: bool,
+    /// The reason why it may be older than a commit that has been applied.
+    pub objection: Option<Refusal>,
     /// The place of its files, of which none counts as edited.
     pub files: ChangedFiles,
     /// The part that the user has selected.
@@ -100,7 +101,7 @@ impl Branch {
             bases_of_others: Some(&checkout.bases),
         };
         let comparison = Comparison::new(texts, recorded, &history).await?;
-        refuse_older_checkout(&history, recorded.newest, &comparison)?;
+        refuse_older_checkout(checkout.objection, &comparison)?;
 
         let is_whole = matches!(checkout.selection, Selection::All);
         let targets = match checkout.selection {
@@ -260,34 +261,16 @@ fn held_branches(
     held.collect()
 }
 
-/// Fails if `-closed` is given in a checkout that is older than the last apply of main. It may lack
-/// the merge of such a branch, and would take its work back.
+/// Fails if `-closed` would take work back in a checkout that is older than the last apply of main.
+/// It may lack the merge of that branch.
 fn refuse_older_checkout(
-    history: &History,
-    newest: &NewestJobMark,
+    objection: Option<Refusal>,
     comparison: &Comparison,
 ) -> Result<(), RunError> {
-    let is_in_doubt = |it: &&str| !history.closed.is_empty() && *it != history.base;
-    let Some(applied) = newest.commit.as_deref().filter(is_in_doubt) else {
-        return Ok(());
-    };
-
     let takes_back = comparison.cases.values().any(|it| it.is_closed());
-    let problem = match history.ancestry.relations(&history.base, &[applied])[..] {
-        [CommitRelation::Newer] => "which is newer than this checkout",
-        [CommitRelation::Unknown | CommitRelation::Unrelated] if takes_back => {
-            "and git does not show that this checkout contains it"
-        }
-        _ => return Ok(()),
-    };
-    let summary = format!(
-        "-closed: the commit {} has been applied, {problem}",
-        short_hash(applied)
-    );
-    let help = "fetch the newest main with its history; if that was rewritten, apply it once without \
-                -closed";
-    let error = Diagnostic::error(summary).with_help(help);
-    Err(job_order_error(error, codes::OLDER_COMMIT))
+    objection
+        .filter(|_| takes_back)
+        .map_or(Ok(()), |it| Err(it.into()))
 }
 
 /// Returns the moves and imports of closed branches, which the plan takes back, and the other

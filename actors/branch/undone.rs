@@ -6,8 +6,7 @@
 use super::outputs::overlapping;
 use super::{Branch, Foreign, Item};
 use crate::codes;
-use crate::run::RunError;
-use crate::trunk::job_order_error;
+use crate::run::{RunError, job_order_error};
 use pravo_model::{Address, Diagnostic};
 use pravo_plan::outputs::parts::OutputPart;
 use pravo_plan::{Plan, some_of};

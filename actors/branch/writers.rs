@@ -4,10 +4,10 @@
 
 use super::foreign::{Author, Undo};
 use super::owner::Writer;
-use crate::trunk::{Ancestry, CommitRelation};
 use pravo_model::branch::{BranchName, ConfigDigests, Edit};
 use pravo_model::transaction::Commit;
 use pravo_model::{Record, Time, Transaction, TransactionId};
+use pravo_team::{Ancestry, CommitRelation};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

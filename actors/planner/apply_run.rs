@@ -13,6 +13,7 @@
 mod carried;
 mod check;
 mod confirm;
+mod copies;
 mod free;
 mod guard;
 mod interrupt;
@@ -28,7 +29,6 @@ mod restore;
 mod review;
 mod settle;
 mod side_effects;
-mod since_saved;
 mod steps;
 mod turn;
 mod updates;
@@ -50,6 +50,7 @@ use actix::{Actor, Addr};
 use carried::SelectedWrites;
 use mark_for_refresh::{Neighbours, loses_object};
 use node_task::{NodeTask, take_tasks};
+use pravo_model::applied_plan::AppliedPlan;
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Data, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
@@ -60,12 +61,13 @@ use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::{Plan, usage};
 use pravo_store::{ApplyIntent, Records, Versioned};
+use pravo_team::Claim;
 use side_effects::SideEffects;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
-use turn::{ApplyTurn, NewestClaim};
+use turn::ApplyTurn;
 
 /// Applies a plan, or the part of it that other jobs leave free.
 pub(super) async fn apply_plan(
@@ -167,7 +169,8 @@ async fn apply_part(
         .keys()
         .any(|it| plan.carried.refreshes.contains_key(it));
     let is_idle = plan.is_empty() && !has_drift && !plan.has_unknown_conditions;
-    if is_idle && (!is_saved || unused.is_empty() && !updates::is_overtaken(context, &plan).await) {
+    let is_alone = async || !updates::may_have_apply_since(context, &plan, None).await;
+    if is_idle && (!is_saved || unused.is_empty() && is_alone().await) {
         if later.is_empty() {
             carried::write_alone(context, &plan).await?;
         }
@@ -211,11 +214,15 @@ async fn apply_part(
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
-        claim: NewestClaim::of(context, &plan, forced_changes.as_ref(), is_saved),
-        planned_commit: since_saved::PlannedCommit::of(context, &plan, forced_changes.as_ref()),
+        claim: context
+            .job_order()
+            .and_then(|it| turn::claim_of(it, &plan, forced_changes.as_ref())),
         forced_changes,
         writes: SelectedWrites::of(context, &plan, later.is_empty()).await?,
         has_moved: false,
+        has_waited: false,
+        earlier_parts: AppliedPlan::default(),
+        shared_outputs: RefCell::default(),
         is_intent_checked: false,
         tasks: take_tasks(&mut plan),
         plan,
@@ -261,6 +268,12 @@ struct ApplyRun<'a> {
     unused: BTreeMap<Address, Revision>,
     /// True if the plan was saved, in a file or in the state.
     is_saved: bool,
+    /// True if it has waited for a lock.
+    has_waited: bool,
+    /// The work of the earlier applies of a saved plan.
+    earlier_parts: AppliedPlan,
+    /// The digests of the outputs that it has written beside other branches.
+    shared_outputs: RefCell<BTreeMap<String, String>>,
     /// The answers of data sources that take the place of those in a saved plan.
     later_answers: BTreeMap<Address, Arc<Data>>,
     /// The resources that others have applied since a saved plan, each with true if it uses that.
@@ -288,9 +301,7 @@ struct ApplyRun<'a> {
     is_intent_checked: bool,
     /// The changes that it makes only because of `-replace`.
     forced_changes: Option<ForcedChanges>,
-    claim: Option<NewestClaim<'a>>,
-    /// The commit of the plan, which matters if that was saved.
-    planned_commit: Option<since_saved::PlannedCommit<'a>>,
+    claim: Option<Claim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,
     neighbours: Neighbours,
@@ -367,8 +378,13 @@ impl ApplyRun<'_> {
     /// steps.
     async fn begin_and_check(&mut self) -> Result<StepOrder, RunError> {
         let last_check = self.last_check.take();
-        let (begun, is_overtaken, checked) =
-            tokio::join!(self.begin(), self.check_log(), self.check_plan(last_check));
+        let (begun, earlier_parts, other_push, is_overtaken, checked) = tokio::join!(
+            self.begin(),
+            self.check_copies(),
+            self.refuse_if_other_push_applied(),
+            self.may_be_overtaken(),
+            self.check_plan(last_check)
+        );
         begun?;
         self.context.progress.emit(Event::TransactionBegun {
             txn: self.txn.clone(),
@@ -379,7 +395,8 @@ impl ApplyRun<'_> {
                 mut stored,
                 planned,
             } = checked?;
-            let is_overtaken = is_overtaken?;
+            self.earlier_parts = earlier_parts?;
+            other_push?;
             pushes::refuse_old_push(self.context, &self.plan, self.changes(), &planned).await?;
             if self.is_saved {
                 self.restore_and_check_values(&planned).await?;
@@ -399,7 +416,7 @@ impl ApplyRun<'_> {
             if self.changes().any(loses_object) {
                 self.neighbours = Neighbours::find(&self.context.graph, &self.tasks, &stored);
             }
-            if !self.plan.is_destroy() || !self.plan.seen.is_whole {
+            if !self.plan.is_destroy() || !self.plan.seen.scope.is_whole() {
                 self.side_effects = SideEffects::find(&self.context.graph, &self.tasks, &stored);
             }
             self.confirm_moves_and_imports().await?;
@@ -439,7 +456,6 @@ impl ApplyRun<'_> {
                 .collect(),
             branch: self.plan.branch.as_ref().map(|it| it.for_log()),
             plan_digest: self.is_saved.then(|| self.plan.digest()),
-            is_selected: self.plan.seen.is_selected || self.plan.is_destroy(),
         });
         begin.await.map_err(|_| actor_ended("the transaction"))?
     }
@@ -447,7 +463,7 @@ impl ApplyRun<'_> {
     /// Fails if a newer job has started. One that comes later will see the locks.
     async fn check_claim(&self) -> Result<(), RunError> {
         match &self.claim {
-            Some(claim) => claim.check(&self.context.locker.state().newest().await?),
+            Some(claim) => Ok(claim.check(&self.context.locker.state().newest().await?)?),
             None => Ok(()),
         }
     }
@@ -566,7 +582,8 @@ impl ApplyRun<'_> {
             Some(_) => Status::Failed,
         };
         let close = self.close_log(status, applied.summary(), applied.error.as_ref());
-        let closed = if changes_outputs {
+        let close = async { tokio::join!(close, self.note_for_copies(status == Status::Applied)) };
+        let (closed, noted) = if changes_outputs {
             close.await
         } else {
             // The outputs are only read, so the log need not wait for them.
@@ -574,7 +591,7 @@ impl ApplyRun<'_> {
             set_outputs(applied, outputs);
             closed
         };
-        if let Err(error) = closed {
+        if let Err(error) = closed.and(noted) {
             add_error(applied, error);
         }
     }

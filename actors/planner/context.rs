@@ -1,5 +1,6 @@
 //! The context that the plans and applies of a session share.
 
+use crate::branch::Scope as BranchScope;
 use crate::cancellation::Cancellation;
 use crate::evaluator::client::EvaluatorClient;
 use crate::findings::Findings;
@@ -9,13 +10,15 @@ use crate::lock::LockLost;
 use crate::node::context::NodeContext;
 use crate::node::messages::{ActorId, NodeReport};
 use crate::node::{Node, NodeState};
+use crate::options::Options;
 use crate::progress::Progress;
 use crate::supervision::{ActorEnded, ActorKind, EndGuard};
 use crate::transaction::Transaction;
-use crate::trunk::{JobOrder, TrunkOptions};
 use actix::{Addr, Recipient};
 use pravo_model::{Address, TransactionId, TransactionKind};
+use pravo_plan::saved::Selection;
 use pravo_store::{Locker, RetryBudget};
+use pravo_team::{JobOrder, Scope, TrunkOptions};
 use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -66,6 +69,19 @@ impl RunContext {
     pub(super) fn job_order(&self) -> Option<JobOrder<'_>> {
         let holder = self.locker.holder();
         self.trunk.as_ref().map(|trunk| JobOrder { trunk, holder })
+    }
+
+    /// Returns the part of the root that the flags of a plan ask for.
+    pub(super) fn scope_of(&self, options: &Options) -> Scope {
+        let scope = match self.findings.branch.as_ref().map(|it| &it.scope) {
+            None => Scope::Whole,
+            Some(BranchScope::Edits(_)) => Scope::Branch,
+            Some(BranchScope::Merged(_)) => Scope::Main,
+        };
+        match options.selection {
+            Selection::All => scope,
+            Selection::Only(_) | Selection::Except(_) => scope.of_part(),
+        }
     }
 
     /// Starts the actor of a node.

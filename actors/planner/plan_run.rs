@@ -300,7 +300,11 @@ impl<'a> PlanRun<'a> {
         });
 
         let txn = TransactionId::make(context.nodes.clock.as_ref());
+        if let Some(trunk) = &context.trunk {
+            trunk.first_plan.note(&rest.newest);
+        }
         let trunk = context.trunk.clone().filter(|_| options.purpose.applies());
+        let trunk = trunk.map(|it| (it, context.scope_of(&options)));
         let transaction = context.transaction(&txn, kind).on_trunk(trunk);
 
         // An apply may plan several times. `-replace` must not replace its object in each round.

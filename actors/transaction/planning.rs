@@ -6,7 +6,6 @@
 
 use super::Transaction;
 use crate::run::RunError;
-use crate::trunk::{JobOrder, TrunkOptions, is_ranked};
 use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
@@ -15,6 +14,7 @@ use pravo_model::{Action, Address, Record, Spelling, TouchedNode};
 use pravo_store::{
     Error, InheritLocks, LockError, LockOptions, Locker, ReleaseMode, State, Version, Versioned,
 };
+use pravo_team::{JobOrder, Scope, TrunkOptions, is_ranked};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -161,12 +161,15 @@ impl Handler<Move> for Transaction {
 }
 
 /// Fails if a newer job has started.
-async fn check_turn(locker: &Locker, trunk: Option<&TrunkOptions>) -> Result<(), RunError> {
+async fn check_turn(
+    locker: &Locker,
+    trunk: Option<&(TrunkOptions, Scope)>,
+) -> Result<(), RunError> {
     let holder = locker.holder();
-    match trunk.filter(|_| is_ranked(holder)) {
-        Some(trunk) => JobOrder { trunk, holder }.give_way(&locker.state().newest().await?),
-        None => Ok(()),
+    if let Some((trunk, scope)) = trunk.filter(|_| is_ranked(holder)) {
+        JobOrder { trunk, holder }.give_way(&locker.state().newest().await?, *scope)?;
     }
+    Ok(())
 }
 
 /// A record that another command has written since the plan read it calls for a new plan.
@@ -179,7 +182,7 @@ fn stale_if_conflict(error: Error, spelling: &Spelling) -> RunError {
 
 async fn write_new(
     locker: &Locker,
-    trunk: Option<&TrunkOptions>,
+    trunk: Option<&(TrunkOptions, Scope)>,
     record: Record,
     spelling: &Spelling,
 ) -> Result<Versioned<Record>, RunError> {

@@ -20,6 +20,7 @@ use pravo_plan::document::{self, PlanSummary, PolicyChanges};
 use pravo_plan::reason::sentences;
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Action, Plan, Reason, Summary};
+use pravo_team::Scope;
 use serde::Serialize;
 use std::collections::HashSet;
 
@@ -144,12 +145,12 @@ impl PlanDocument {
 
     /// Returns true if the plan brings the whole root to its specification, and not just a part.
     pub fn is_of_whole_root(&self) -> bool {
-        self.plan().seen.is_whole && !self.is_destroy()
+        self.plan().seen.scope.is_whole() && !self.is_destroy()
     }
 
     /// Returns true if the plan is a part that `-only` or `-except` has selected.
     pub fn is_of_selection(&self) -> bool {
-        self.plan().seen.is_selected
+        self.plan().seen.scope == Scope::Selected && !self.plan().summary.refresh_only
     }
 
     /// Returns true if this is the plan of a destroy.

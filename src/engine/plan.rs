@@ -36,6 +36,7 @@ use pravo_model::{Diagnostic, Event};
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
+use pravo_team::TrunkOptions;
 use rounds::{NextRound, Round};
 use serde_json::Value;
 use std::sync::Arc;
@@ -423,8 +424,12 @@ fn start_and_plan(
 ) -> Result<(Run, PlanDocument), Error> {
     let (timeout, cancel) = (options.lock_timeout, &options.cancel);
     let attempt = |time_left| {
+        let trunk = options.trunk(context).map(|trunk| TrunkOptions {
+            first_plan: Arc::clone(&earlier.first_plan),
+            ..trunk
+        });
         let session = Options {
-            trunk: options.trunk(context),
+            trunk,
             earlier: Arc::clone(&earlier.work),
             limit: earlier.limit.clone(),
             ..options.for_session(context, time_left)

@@ -32,7 +32,7 @@ use crate::retry::{self, AttemptScope};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
 use pravo_actors::RunError;
-use pravo_actors::{Applied as Outcome, ErrorKind, Options, TrunkOptions, codes};
+use pravo_actors::{Applied as Outcome, ErrorKind, Options, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
 use pravo_model::meta::Dialect;
@@ -41,6 +41,7 @@ use pravo_model::{Address, CommandHints, Diagnostic, Event, Mode, RevisionMatch,
 use pravo_plan::saved::{PlanPart, SavedPlanData, SelectionError};
 use pravo_plan::{Change, Plan, PlanHeader, Reason, some_of};
 use pravo_store::{Locker, State};
+use pravo_team::TrunkOptions;
 use std::cell::Cell;
 use std::time::Duration;
 
@@ -231,6 +232,7 @@ impl Request {
     fn trunk<'a>(
         &self,
         context: &Context,
+        plan: &Plan,
         pending: impl Iterator<Item = &'a Change>,
     ) -> TrunkOptions {
         let mut reasons = pending.flat_map(|it| &it.reasons);
@@ -240,6 +242,7 @@ impl Request {
             allows_older: self.options.allow_older,
             allows_skipped: self.options.allow_skipped,
             replaces: reasons.any(|it| *it == Reason::ReplacementRequested),
+            first_plan: plan.as_first_plan().into(),
         }
     }
 
@@ -361,7 +364,7 @@ fn start_unless_stale(
         lock_timeout: request.options.lock_timeout,
         family_timeout: request.options.family_timeout,
         trunk: (!saved.plan.is_destroy() || request.options.sequence.is_some())
-            .then(|| request.trunk(context, saved.pending())),
+            .then(|| request.trunk(context, &saved.plan, saved.pending())),
         ..Options::default()
     };
     let opened = run::open_state(context, &specification, &options)?;

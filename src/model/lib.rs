@@ -15,6 +15,7 @@
 //! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
 
 pub mod address;
+pub mod applied_plan;
 pub mod branch;
 pub mod clock;
 pub mod command;

@@ -10,6 +10,15 @@ pub struct NewestJobMark {
     /// The commit of the last such job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
+    /// The time of that commit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<Time>,
+    /// Its parents.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parents: Vec<String>,
+    /// The last commit whose apply had anything to write, also in a selected part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written: Option<MarkedCommit>,
     /// The highest `-sequence`. A job without that flag leaves it as it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<NumberedJob>,
@@ -22,6 +31,30 @@ pub struct NewestJobMark {
     /// The notes of branches in the log that have ended. It is `None` if the log has no notes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settled: Option<SettledLog>,
+}
+
+/// A commit that has been applied, with all that a clone needs to place it without having it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MarkedCommit {
+    /// Its hash.
+    #[serde(rename = "commit")]
+    pub hash: String,
+    /// The time at which it was committed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<Time>,
+    /// Its parents.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parents: Vec<String>,
+    /// The `-sequence` of its job.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u64>,
+}
+
+impl MarkedCommit {
+    /// Returns true if another commit is one of its parents.
+    pub fn has_parent(&self, hash: &str) -> bool {
+        self.parents.iter().any(|it| it == hash)
+    }
 }
 
 /// A job that has started and not finished. It is running, has failed or was killed.
@@ -69,6 +102,23 @@ pub struct FinishedJob {
 }
 
 impl NewestJobMark {
+    /// Returns the last commit whose job has begun on the whole root.
+    pub fn last_begun(&self) -> Option<MarkedCommit> {
+        let job = self.sequence.as_ref().filter(|it| it.commit == self.commit);
+        Some(MarkedCommit {
+            hash: self.commit.clone()?,
+            time: self.time,
+            parents: self.parents.clone(),
+            number: job.map(|it| it.number),
+        })
+    }
+
+    /// Returns the last commit that has written. In a mark that notes none, it may be the last that
+    /// has begun.
+    pub fn last_written(&self) -> Option<MarkedCommit> {
+        self.written.clone().or_else(|| self.last_begun())
+    }
+
     /// Returns the last finished job. A mark that notes none counts as finished itself.
     pub fn last_finished(&self) -> Option<FinishedJob> {
         let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| FinishedJob {

@@ -239,9 +239,6 @@ pub struct Transaction {
     pub plan: Option<String>,
     /// The digest of the saved plan that was applied, which all its copies share.
     pub plan_digest: Option<String>,
-    /// True if the user has limited the plan to a part, or to a destroy. Unlike a whole plan, it
-    /// leaves no mark, and unlike that of a branch, it does not look at the work of others.
-    pub is_selected: bool,
     /// The approvals of that plan.
     pub approvals: Vec<Approval>,
     /// The key that signed it, in a sealed state.
@@ -251,6 +248,12 @@ pub struct Transaction {
 }
 
 impl Transaction {
+    /// Returns true for an apply that was not refused.
+    pub fn may_change_objects(&self) -> bool {
+        matches!(self.kind, TransactionKind::Apply | TransactionKind::Destroy)
+            && self.status != Status::Rejected
+    }
+
     /// The end of the summary of a take-over.
     pub const TAKEN_OVER: &str = "taken over";
 
@@ -274,7 +277,6 @@ impl Transaction {
             error: None,
             plan: None,
             plan_digest: None,
-            is_selected: false,
             approvals: Vec::new(),
             signer: None,
             rest: Map::new(),
@@ -337,8 +339,7 @@ impl Transaction {
         }
         out.put_some("error", self.error.as_ref())
             .put_some("plan", self.plan.as_ref())
-            .put_some("plan_digest", self.plan_digest.as_ref())
-            .put_if("selected", self.is_selected);
+            .put_some("plan_digest", self.plan_digest.as_ref());
         for (name, addresses) in [("running", &self.running), ("failed", &self.failed)] {
             if !addresses.is_empty() {
                 out.put(name, serde_json::json!(addresses));
@@ -409,7 +410,6 @@ impl Transaction {
             error: fields.optional("error")?,
             plan: fields.optional("plan")?,
             plan_digest: fields.optional("plan_digest")?,
-            is_selected: fields.optional("selected")?.unwrap_or_default(),
             approvals: fields.optional("approvals")?.unwrap_or_default(),
             signer: fields.optional("signer")?,
             rest: fields.rest(),

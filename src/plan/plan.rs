@@ -13,6 +13,7 @@ use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_model::record::{CarriedWrites, KnownEdges};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
+use pravo_team::FirstPlan;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -427,6 +428,12 @@ impl Plan {
             self.seen.log_start,
         ]);
         pravo_model::hash::sha256_hex(origin.to_string().as_bytes())
+    }
+
+    /// Describes it as the saved plan from which a job starts.
+    pub fn as_first_plan(&self) -> FirstPlan {
+        let commit = self.header.commit.as_ref();
+        FirstPlan::saved(commit.map(|it| it.hash.as_str()), &self.seen.newest)
     }
 
     /// Returns the address of a change, spelt as in the language of the root.

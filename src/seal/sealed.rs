@@ -15,7 +15,8 @@ use crate::{Access, Member, READERS_FILE, Seen};
 use pravo_model::Transaction;
 use pravo_model::policy::Role;
 use pravo_store::{
-    Error, LogCursor, META, NEWEST, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State, Version,
+    APPLIED, Error, LogCursor, META, NEWEST, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State,
+    Version,
 };
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -25,7 +26,7 @@ use tokio::sync::OnceCell;
 pub(crate) const LOG: &str = "txn/";
 
 /// The directories whose objects are sealed, as the outputs and the list of policies are.
-pub(crate) const DIRECTORIES: [&str; 4] = [RECORDS, POLICIES, PLANS, LOG];
+pub(crate) const DIRECTORIES: [&str; 5] = [RECORDS, POLICIES, PLANS, APPLIED, LOG];
 
 /// The number of objects that one thread opens at a time.
 const PIECE: usize = 512;

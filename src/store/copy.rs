@@ -5,7 +5,7 @@ mod push;
 
 use crate::state::{keys, read_meta};
 use crate::{
-    Error, META, NEWEST, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version,
+    APPLIED, Error, META, NEWEST, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version,
     WriteOutcome,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 /// The directories that are copied. Locks and stored plans stay in the backend that they were made
 /// in.
-const DIRECTORIES: [&str; 4] = ["access/", RECORDS, POLICIES, LOG];
+const DIRECTORIES: [&str; 5] = ["access/", RECORDS, POLICIES, APPLIED, LOG];
 
 const LOG: &str = "txn/";
 

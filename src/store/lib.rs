@@ -52,9 +52,9 @@ pub use process::{Processes, SystemProcesses};
 pub use retry_budget::{Retry, RetryBudget, SHORT_WAIT, Waiter};
 pub use seal::Seal;
 pub use state::{
-    History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES, Problem,
-    RECORDS, Records, SealUnchanged, State, VerifyFinding, VerifyReport, Versioned, address_of,
-    read_meta,
+    APPLIED, History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES,
+    Problem, RECORDS, Records, SealUnchanged, State, VerifyFinding, VerifyReport, Versioned,
+    address_of, read_meta,
 };
 
 use std::pin::{Pin, pin};

@@ -9,6 +9,7 @@
 //!
 //! Read next: `state/records.rs`, and `objects.rs` for what a backend has to promise.
 
+mod applied_plans;
 mod damage;
 mod history;
 mod log_cursor;
@@ -56,6 +57,9 @@ pub const RECORDS: &str = "resources/";
 
 /// The directory of the stored plans.
 pub const PLANS: &str = "plans/";
+
+/// The directory of the saved plans that were applied.
+pub const APPLIED: &str = "applied/";
 
 /// The number of objects that are read before any of them is parsed.
 const READ_BATCH: usize = 512;

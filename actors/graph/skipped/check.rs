@@ -9,13 +9,13 @@ use super::{HistoryGap, ReplayPath, SkippedEffects};
 use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
-use crate::run::RunError;
-use crate::trunk::{JobOrder, job_order_error};
+use crate::run::{RunError, job_order_error};
 use pravo_model::command::PlannedCommand;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
 use pravo_plan::{Action, Change, Plan};
+use pravo_team::JobOrder;
 use std::collections::BTreeMap;
 
 /// The maximum number of resources that a refusal names.
@@ -41,7 +41,7 @@ impl ResourceGraph {
             skipped,
             successors: Successors::of(&self.nodes),
             changes: by_home.collect(),
-            is_whole: plan.seen.is_whole,
+            is_whole: plan.seen.scope.is_whole(),
         };
         check.refuse_new_records()?;
 

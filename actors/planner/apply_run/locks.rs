@@ -10,6 +10,7 @@ use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
 use pravo_plan::{Action, Change, Plan};
 use pravo_store::{ApplyIntent, InheritLocks, LockError, LockOptions, ReleaseMode};
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -67,11 +68,16 @@ impl ApplyRun<'_> {
             intent: Arc::clone(&self.intent),
         };
         let started = Instant::now();
-        let on_wait = |lock: &_| others::announce_wait_for(context, lock);
+        let has_waited = Cell::new(false);
+        let on_wait = |lock: &_| {
+            has_waited.set(true);
+            others::announce_wait_for(context, lock);
+        };
         let held = context
             .locker
             .acquire_all_with(&addresses, &options, on_wait)
             .await;
+        self.has_waited = has_waited.get();
         self.is_intent_checked = started.elapsed() < lock_timeout;
         if started.elapsed() > LONG_WAIT {
             context.nodes.providers.stop_all().await;

@@ -2,12 +2,12 @@
 //! overwrite each other's outputs.
 
 use super::ApplyRun;
-use super::updates::has_other_apply;
 use crate::evaluator::{EvaluateOutputs, FindRewritten, ShowAsRecorded};
 use crate::node::upgrade::upgrade_records;
 use crate::planner::changed_objects::{ChangedObjects, must_exist};
 use crate::recorded_outputs::{recorded_output, recorded_outputs};
 use crate::run::RunError;
+use pravo_model::applied_plan::AppliedPart;
 use pravo_model::{Address, Diagnostic, Event, Mode, Output, Outputs, json};
 use pravo_plan::OutputValue;
 use pravo_plan::outputs::parts::{self, OutputPart, WrittenPart};
@@ -17,8 +17,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 /// The outputs that an apply writes. Those that it removes have no value.
 type NewValues = BTreeMap<String, Option<OutputValue>>;
 
-type OutputValues = BTreeMap<String, OutputValue>;
-
 impl ApplyRun<'_> {
     /// Records the outputs that the plan changes, as far as this apply has come.
     pub(super) async fn outputs(&self) -> Result<Outputs, RunError> {
@@ -27,10 +25,9 @@ impl ApplyRun<'_> {
         } else {
             self.changed().await?
         };
-        let of_parts = self.outputs_of_earlier_parts().await?;
         let state = self.context.locker.state();
         let (outputs, overtaken) = state
-            .update_outputs(|it| self.write_into(it, &changes, &of_parts))
+            .update_outputs(|it| self.write_into(it, &changes))
             .await?;
 
         // A later plan would take whatever such a part has for the work of this one.
@@ -40,6 +37,14 @@ impl ApplyRun<'_> {
             .replace(unwritten.iter().map(OutputPart::id).collect());
 
         let overtaken = BTreeSet::from_iter(overtaken.iter().map(|it| it.name.as_str()));
+        let shared = self.plan.outputs.parts.keys();
+        let shared =
+            shared.filter(|it| changes.contains_key(*it) && !overtaken.contains(it.as_str()));
+        let digest =
+            |name: &String| Some((name.clone(), AppliedPart::digest_of(outputs.0.get(name)?)));
+        self.shared_outputs
+            .replace(shared.filter_map(digest).collect());
+
         for name in &overtaken {
             let name = self.context.graph.spelling.syntax.output_name(name);
             self.warn(format!(
@@ -62,33 +67,12 @@ impl ApplyRun<'_> {
         Ok(outputs)
     }
 
-    /// Returns the recorded outputs if only earlier parts of this plan can have changed them.
-    /// Such a part writes a value that is neither the old one nor the final one.
-    async fn outputs_of_earlier_parts(&self) -> Result<OutputValues, RunError> {
-        let applied = self.plan.applied_changes.iter();
-        let mut own = BTreeSet::from_iter(applied.filter_map(|it| it.extras.applied.as_ref()));
-        let is_needed = !own.is_empty() && !self.plan.outputs.parts.is_empty();
-        let Some(start) = self.plan.seen.log_start.as_ref().filter(|_| is_needed) else {
-            return Ok(OutputValues::new());
-        };
-        own.insert(&self.txn);
-
-        // The log is read last, so that it shows each apply that has written these values.
-        let state = self.context.locker.state();
-        let recorded = state.outputs().await?;
-        if has_other_apply(state, start, &Vec::from_iter(own)).await {
-            return Ok(OutputValues::new());
-        }
-        recorded_outputs(recorded.as_ref())
-    }
-
     /// Gives the current outputs their new values. Returns the parts that another apply has changed
     /// since this one planned to write them beside other branches. They stay as they are.
     fn write_into(
         &self,
         outputs: &mut Outputs,
         new: &NewValues,
-        of_parts: &OutputValues,
     ) -> Result<BTreeSet<OutputPart>, RunError> {
         let mut overtaken = BTreeSet::new();
         for (name, new) in new {
@@ -103,14 +87,16 @@ impl ApplyRun<'_> {
                 let is_hidden = |output: &OutputValue| output.sensitive;
                 let is_hidden_since = current.as_ref().is_some_and(is_hidden) && !change.sensitive;
 
+                // An earlier part writes a value that is neither the old nor the final one.
+                let recorded = outputs.0.get(name);
+                let is_own = recorded.is_some_and(|it| self.earlier_parts.has_written(name, it));
+
                 let is_free = |part: &&WrittenPart| {
                     let at = |value| parts::value_at(value, &part.keys);
                     let found = at(current.as_ref().map(|it| &it.value));
                     let is_expected = found == at(change.before.as_ref())
                         || found == at(new.as_ref().map(|it| &it.value))
-                        || of_parts
-                            .get(name)
-                            .is_some_and(|it| found == at(Some(&it.value)));
+                        || is_own;
                     is_expected && !(is_hidden_since && part.keys.is_empty())
                 };
                 let (free, taken): (Vec<_>, Vec<_>) = parts.iter().partition(is_free);
@@ -158,16 +144,7 @@ impl ApplyRun<'_> {
         let outputs = Vec::from_iter(outputs.map(|it| (it.address.as_str(), other_inputs(it))));
 
         let inputs = BTreeSet::from_iter(outputs.iter().flat_map(|(_, inputs)| inputs).copied());
-        let Some(start) = self
-            .plan
-            .seen
-            .log_start
-            .as_ref()
-            .filter(|_| !inputs.is_empty())
-        else {
-            return Ok(());
-        };
-        if !has_other_apply(state, start, &[&self.txn]).await {
+        if inputs.is_empty() || !self.may_have_other_apply().await {
             return Ok(());
         }
 
@@ -240,7 +217,10 @@ impl ApplyRun<'_> {
 
     /// Upgrades the records that the outputs read, unless this apply has covered every node.
     async fn upgrade_inputs_of_outputs(&self) -> Result<(), RunError> {
-        if self.plan.seen.is_whole && self.later.is_empty() && self.unfinished().next().is_none() {
+        if self.plan.seen.scope.is_whole()
+            && self.later.is_empty()
+            && self.unfinished().next().is_none()
+        {
             return Ok(());
         }
 

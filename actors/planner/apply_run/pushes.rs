@@ -4,46 +4,44 @@
 //! own commit edits, and another push may have changed different ones. Comparing the revisions of
 //! the planned resources would miss that, so these checks read the transaction log instead.
 
+use super::ApplyRun;
 use crate::branch::LOG_LIMIT_OF_BRANCH;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
-use crate::trunk::{is_later_push, older_commit};
 use pravo_model::branch::BranchEdits;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Action, Address, Status, Transaction, TransactionId};
 use pravo_plan::{Change, Plan};
 use pravo_store::Records;
+use pravo_team::{Refusal, is_later_push};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Fails if another push of its branch was applied since a saved plan was made. That may have made
-/// an edit which this push has dropped, and which the plan would leave in place.
-pub(super) fn refuse_if_other_push_applied(
-    context: &RunContext,
-    plan: &Plan,
-    applied_since: &[Transaction],
-) -> Result<(), RunError> {
-    let Some((edits, own)) = plan
-        .branch
-        .as_ref()
-        .zip(context.locker.holder().commit.as_ref())
-    else {
-        return Ok(());
-    };
+impl ApplyRun<'_> {
+    /// Fails if another push of its branch was applied since a saved plan was made. That may have
+    /// made an edit which this push has dropped, and which the plan would leave in place.
+    pub(super) async fn refuse_if_other_push_applied(&self) -> Result<(), RunError> {
+        let (context, plan) = (self.context, &self.plan);
+        let edits = plan.branch.as_ref().filter(|_| self.is_saved);
+        let Some((edits, own)) = edits.zip(context.locker.holder().commit.as_ref()) else {
+            return Ok(());
+        };
 
-    for transaction in applied_since {
-        if let Some(commit) = commit_of(transaction).filter(|it| *it != own.hash)
-            && is_of_branch(transaction, edits)
-        {
-            let reason = format!(
-                "the commit {} of this branch has been applied since",
-                short_hash(commit)
-            );
-            let hints = &context.graph.spelling.command_hints;
-            return Err(RunError::stale(true, &[reason], hints));
+        let start = plan.seen.log_start.as_deref().unwrap_or_default();
+        for transaction in &applies_after(context, start, usize::MAX).await? {
+            if let Some(commit) = commit_of(transaction).filter(|it| *it != own.hash)
+                && is_of_branch(transaction, edits)
+            {
+                let reason = format!(
+                    "the commit {} of this branch has been applied since",
+                    short_hash(commit)
+                );
+                let hints = &context.graph.spelling.command_hints;
+                return Err(RunError::stale(true, &[reason], hints));
+            }
         }
+        Ok(())
     }
-    Ok(())
 }
 
 /// Fails if the job of an old push would undo what has happened since: a later push of its branch,
@@ -79,7 +77,11 @@ pub(super) async fn refuse_old_push<'a>(
     let changed = BTreeSet::from_iter(changes.iter().map(|it| &it.address));
     let start = TransactionId::bound(committed, Duration::ZERO);
     let mut applied_before = BTreeSet::new();
-    for transaction in applies_after(context, &start).await?.iter().rev() {
+    for transaction in applies_after(context, &start, LOG_LIMIT_OF_BRANCH)
+        .await?
+        .iter()
+        .rev()
+    {
         let mut objects = changed_objects(transaction).filter(|it| changed.contains(it));
         let commit = commit_of(transaction);
         if commit == Some(&own.hash) {
@@ -88,31 +90,37 @@ pub(super) async fn refuse_old_push<'a>(
         }
 
         if let Some(address) = objects.find(|it| applied_before.contains(it)) {
-            return Err(older_commit(format!(
+            return Err(Refusal::Undoes(format!(
                 "this commit has been applied before, and {} has been changed since; to apply \
                  the branch again, push a new commit",
                 context.graph.spell(address)
-            )));
+            ))
+            .into());
         }
 
         if let Some(commit) = commit
             && is_of_branch(transaction, edits)
             && is_later_push(ancestry, &own.hash, commit)
         {
-            return Err(older_commit(format!(
+            return Err(Refusal::Undoes(format!(
                 "the newer commit {} of this branch has been applied",
                 short_hash(commit)
-            )));
+            ))
+            .into());
         }
     }
     Ok(())
 }
 
 /// Returns the transactions that were not refused, the newest first.
-async fn applies_after(context: &RunContext, start: &str) -> Result<Vec<Transaction>, RunError> {
+async fn applies_after(
+    context: &RunContext,
+    start: &str,
+    limit: usize,
+) -> Result<Vec<Transaction>, RunError> {
     let state = context.locker.state();
     let mut ids = state.transaction_ids_after(start).await?;
-    ids.truncate(LOG_LIMIT_OF_BRANCH);
+    ids.truncate(limit);
 
     let mut transactions = state.some_transactions(&ids).await.into_whole()?;
     transactions.retain(|it| it.status != Status::Rejected);
@@ -124,7 +132,7 @@ fn is_of_branch(transaction: &Transaction, own: &BranchEdits) -> bool {
     applied.is_some_and(|it| it.branch.is_same_request(&own.branch))
 }
 
-pub(super) fn commit_of(transaction: &Transaction) -> Option<&str> {
+fn commit_of(transaction: &Transaction) -> Option<&str> {
     Some(&transaction.holder.commit.as_ref()?.hash)
 }
 

@@ -231,8 +231,7 @@ impl ApplyRun<'_> {
         let mut outputs = Vec::new();
 
         // Beside other branches, an output may have parts that this text does not give it.
-        let is_shared = !self.plan.seen.is_whole && !self.plan.seen.is_selected;
-        if is_shared || self.unfinished().next().is_some() {
+        if self.plan.seen.scope.spares_branches() || self.unfinished().next().is_some() {
             return Ok(outputs);
         }
         let held = BTreeSet::from_iter(&self.plan.postponed.held);

@@ -8,17 +8,16 @@ mod preview;
 
 pub use preview::PreviewedTurn;
 
-use super::since_saved::PlannedCommit;
 use crate::branch::refuse_undoing_branches;
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
-use crate::trunk::{CommitRelation, JobOrder, is_ranked, older_commit};
 use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{Address, NewestJobMark, Time};
 use pravo_plan::Plan;
 use pravo_store::{LockListing, Locker, RunningApply, moves};
+use pravo_team::{Claim, JobOrder, is_ranked};
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
@@ -29,99 +28,45 @@ pub(super) enum ApplyTurn {
     Again(Vec<RunningApply>),
 }
 
-/// The claim of an apply to be no older than the others.
-pub(super) struct NewestClaim<'a> {
-    job_order: JobOrder<'a>,
-    /// True if the plan changes more than `-replace` asks for.
-    has_edits: bool,
-    /// The mark that a reader of the plan was warned of.
-    accepted: Option<NewestJobMark>,
-    /// True if the plan is one that writes the mark.
-    is_whole: bool,
-    /// The commit of a saved plan with edits, if only git orders it.
-    planned_commit: Option<PlannedCommit<'a>>,
+/// Returns the claim of an apply, or `None` if its job can't be compared with any other.
+pub(super) fn claim_of<'a>(
+    order: JobOrder<'a>,
+    plan: &Plan,
+    forced_changes: Option<&ForcedChanges>,
+) -> Option<Claim<'a>> {
+    let scope = plan.seen.scope;
+
+    // The log may have notes of removals, which no record shows.
+    let has_logged_notes = plan.seen.newest.settled.is_some();
+    let settlement = plan.settlement.as_ref();
+    let ends_notes = settlement.is_some_and(|it| has_logged_notes || !it.records.is_empty());
+
+    let claim = Claim {
+        order,
+        scope: if plan.is_destroy() {
+            scope.of_part()
+        } else {
+            scope
+        },
+        has_edits: others::has_edits(plan, forced_changes),
+        writes: plan.needs_consent() || ends_notes,
+        seen: plan.seen.newest.clone(),
+    };
+    claim.is_comparable().then_some(claim)
 }
 
-impl<'a> NewestClaim<'a> {
-    /// Returns `None` if this job can't be compared with any other.
-    pub(super) fn of(
-        context: &'a RunContext,
-        plan: &Plan,
-        forced_changes: Option<&ForcedChanges>,
-        is_saved: bool,
-    ) -> Option<Self> {
-        let mut claim = Self::new(context.job_order()?, plan, forced_changes)?;
-        if is_saved {
-            claim.planned_commit = PlannedCommit::of(context, plan, forced_changes);
-        }
-        Some(claim)
+/// Names an apply in the mark. Returns true if it takes over the work of older jobs.
+async fn write_mark(claim: &Claim<'_>, locker: &Locker, now: Time) -> Result<bool, RunError> {
+    if !claim.needs_mark() {
+        return Ok(false);
     }
 
-    fn new(
-        job_order: JobOrder<'a>,
-        plan: &Plan,
-        forced_changes: Option<&ForcedChanges>,
-    ) -> Option<Self> {
-        is_ranked(job_order.holder).then(|| Self {
-            job_order,
-            has_edits: others::has_edits(plan, forced_changes),
-            is_whole: plan.seen.is_whole && !plan.is_destroy(),
-            accepted: (!job_order.trunk.is_unattended).then(|| plan.seen.newest.clone()),
-            planned_commit: None,
-        })
-    }
-
-    /// Fails if a newer job has started, whose work this one must leave alone.
-    pub(super) fn check(&self, newest: &NewestJobMark) -> Result<(), RunError> {
-        // With `-allow-older`, only a whole plan has lowered the number in the mark.
-        if self.is_whole || !self.job_order.trunk.allows_older {
-            self.job_order.refuse_if_superseded(newest)?;
-        }
-
-        // A person who was warned of a newer commit and said yes may undo it, but no commit that
-        // has come since. A mere `-replace` undoes nothing.
-        let is_accepted = |it: &NewestJobMark| it.commit == newest.commit;
-        if self.job_order.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted) {
-            return Ok(());
-        }
-        if let Some(sentence) = self.job_order.behind(newest).filter(|_| self.has_edits) {
-            return Err(older_commit(sentence));
-        }
-
-        match self.planned_commit.as_ref().zip(newest.commit.as_deref()) {
-            Some((planned, applied)) => planned.check(applied),
-            None => Ok(()),
-        }
-    }
-
-    /// Marks this job as the newest. Returns true if it takes over the work of older jobs.
-    async fn mark(&self, locker: &Locker, now: Time) -> Result<bool, RunError> {
-        let next = |old: &NewestJobMark| self.next_mark(old, now);
-        let old = locker.state().update_newest(next).await?;
-
-        // Without `-sequence`, a job takes over only if it is unattended and its commit descends
-        // from the marked one. Any other plan is applied unchanged.
-        let job_order = self.job_order;
-        let follows = || job_order.relation(old.commit.as_deref()) == CommitRelation::Older;
-        Ok(job_order.has_number() || job_order.trunk.is_unattended && follows())
-    }
-
-    /// Returns the mark after this job has started on the whole root.
-    fn next_mark(&self, old: &NewestJobMark, now: Time) -> Result<NewestJobMark, RunError> {
-        if !self.job_order.trunk.allows_older {
-            self.check(old)?;
-
-            // Such an apply from an old checkout is allowed. Marking its commit as the newest would
-            // let the jobs between the two commits run again.
-            if !self.has_edits && self.job_order.behind(old).is_some() {
-                return Ok(old.clone());
-            }
-        }
-        Ok(self.job_order.mark(old, now))
-    }
+    let next = |old: &NewestJobMark| Ok::<_, RunError>(claim.next_mark(old, now)?);
+    let old = locker.state().update_newest(next).await?;
+    Ok(claim.scope.is_whole() && claim.order.takes_over_from(&old))
 }
 
-/// Marks this job as the newest if its plan is whole, and looks for older ones that it has missed.
+/// Names this job in the mark, and looks for older ones that it has missed.
 /// For a saved plan, `later` has the changes that are not selected.
 ///
 /// # Errors
@@ -139,22 +84,14 @@ pub(super) async fn take(
     if !job_order.trunk.allows_older {
         refuse_undoing_branches(plan)?;
     }
-    if let Some(sentence) = &plan.seen.undone {
-        return Err(older_commit(sentence.clone()));
-    }
-
-    let is_all_selected = !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
-    let is_whole = plan.seen.is_whole && is_all_selected;
-
-    // Such a job takes over no work, but older jobs of the main branch must not follow it.
-    if plan.seen.is_all_merged_work && is_all_selected {
-        claim_root(context, plan, later.is_some()).await?;
+    if let Some(refusal) = &plan.seen.undone {
+        return Err(refusal.clone().into());
     }
 
     // An older job may have applied between this plan and the mark that stops it. If the mark was
     // there before the plan read the state, that is ruled out.
-    let may_have_missed =
-        is_whole && claim_root(context, plan, later.is_some()).await? && !plan.seen.is_settled;
+    let is_part = later.is_some_and(|it| !it.is_empty());
+    let may_have_missed = mark(context, job_order, plan, is_part).await? && !plan.seen.is_settled;
     let applies_in_parts = job_order.applies_in_parts(lock_timeout);
 
     // A plan that has just found no other apply needs no second look. The locks find a later one.
@@ -208,7 +145,7 @@ pub(super) async fn take(
 /// # Errors
 /// Fails if the mark can't be written.
 pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let is_whole = plan.seen.is_whole && !plan.is_destroy();
+    let is_whole = plan.seen.scope.is_whole() && !plan.is_destroy();
     let Some(job_order) = context.job_order().filter(|it| it.has_number() && is_whole) else {
         return Ok(());
     };
@@ -237,7 +174,7 @@ async fn note_finished(
     plan: &Plan,
 ) -> Result<(), RunError> {
     let seen = &plan.seen;
-    let is_complete = seen.is_whole && !plan.is_destroy();
+    let is_complete = seen.scope.is_whole() && !plan.is_destroy();
     let is_noted = seen.is_settled && job_order.finish(&seen.newest) == seen.newest;
     if !is_ranked(job_order.holder) || !is_complete || is_noted {
         return Ok(());
@@ -247,18 +184,27 @@ async fn note_finished(
     locker.state().update_newest(next).await.map(drop)
 }
 
-/// Marks this job as the newest. Returns true if it takes over the work of older jobs.
-async fn claim_root(context: &RunContext, plan: &Plan, is_saved: bool) -> Result<bool, RunError> {
+/// Names this job in the mark. Returns true if it takes over the work of older jobs.
+async fn mark(
+    context: &RunContext,
+    job_order: JobOrder<'_>,
+    plan: &Plan,
+    is_part: bool,
+) -> Result<bool, RunError> {
     let forced_changes = others::forced_changes(
         &context.graph,
         &plan.header.fingerprint,
         &plan.changes,
         &plan.planned_states,
     );
-    match NewestClaim::of(context, plan, forced_changes.as_ref(), is_saved) {
-        Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
-        None => Ok(false),
+    let Some(mut claim) = claim_of(job_order, plan, forced_changes.as_ref()) else {
+        return Ok(false);
+    };
+
+    if is_part {
+        claim.scope = claim.scope.of_part();
     }
+    write_mark(&claim, &context.locker, context.nodes.clock.now()).await
 }
 
 /// Returns the number of older jobs that are running, and all applies that this one has to wait
@@ -274,10 +220,10 @@ fn find_awaited(
     let mut rivals = running.clone();
 
     running.retain(|it| !plan.seen.harmless.contains(&it.txn));
-    if !plan.seen.is_whole {
+    if !plan.seen.scope.is_whole() {
         others::keep_selected(&context.graph, &plan.expects, &plan.postponed, &mut running);
     }
-    let (mut awaited, rest) = job_order.split_older(running);
+    let (mut awaited, rest) = job_order.split_older(running, RunningApply::holder);
     let older = awaited.len();
     if !applies_in_parts {
         return (older, awaited);

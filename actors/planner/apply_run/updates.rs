@@ -12,15 +12,12 @@ use crate::node::recheck::{differing_since_plan, plan_from, read_again};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_model::{Address, Status, Transaction, TransactionId, TransactionKind};
+use pravo_model::{Address, TransactionId};
 use pravo_plan::refreshed::differs_in_unknown_argument;
 use pravo_plan::{Action, Change, EvaluationDigests, Plan};
 use pravo_provider::contract::check_result;
-use pravo_store::{Records, State};
+use pravo_store::Records;
 use std::sync::Arc;
-
-/// With more new entries in the log than this, reading them would cost more than it can save.
-const MAX_ENTRIES_READ: usize = 4;
 
 /// An object that has other arguments than the plan has read.
 struct Edited {
@@ -31,16 +28,16 @@ struct Edited {
 }
 
 impl ApplyRun<'_> {
-    /// Returns true if another apply may have changed an object since the plan began. Only a plan
-    /// with an update asks.
-    pub(super) async fn find_later_apply(&self) -> bool {
-        let has_update = self.changes().any(|it| it.action == Action::Update);
-        match &self.plan.seen.log_start {
-            Some(start) if has_update => {
-                has_other_apply(self.context.locker.state(), start, &[&self.txn]).await
-            }
-            _ => has_update,
-        }
+    /// Returns true if another apply may have changed an object that the plan updates. After a wait
+    /// of any length, nothing can rule that out.
+    pub(super) async fn may_be_overtaken(&self) -> bool {
+        self.changes().any(|it| it.action == Action::Update)
+            && (self.is_saved || self.has_waited || self.may_have_other_apply().await)
+    }
+
+    /// Returns true if another apply may have begun its work since the plan began.
+    pub(super) async fn may_have_other_apply(&self) -> bool {
+        may_have_apply_since(self.context, &self.plan, Some(&self.txn)).await
     }
 
     /// Lets each update start from its object as it is now, if the plan was overtaken or a family
@@ -178,33 +175,20 @@ async fn update_target(
     }))
 }
 
-/// Returns true if an apply may have run since a plan began, which has no transaction yet. A plan
-/// without `log_start` can't tell, and counts as not overtaken.
-pub(super) async fn is_overtaken(context: &RunContext, plan: &Plan) -> bool {
+/// Returns true if an apply other than `own` may have begun its work since a plan began.
+pub(super) async fn may_have_apply_since(
+    context: &RunContext,
+    plan: &Plan,
+    own: Option<&TransactionId>,
+) -> bool {
     match &plan.seen.log_start {
-        Some(start) => has_other_apply(context.locker.state(), start, &[]).await,
-        None => false,
+        Some(start) => {
+            context
+                .locker
+                .state()
+                .may_have_apply_since(start, own)
+                .await
+        }
+        None => true,
     }
-}
-
-/// Returns false only if the log shows that no other apply has begun its work since `start`.
-pub(super) async fn has_other_apply(state: &State, start: &str, own: &[&TransactionId]) -> bool {
-    let Ok(mut ids) = state.transaction_ids_after(start).await else {
-        return true;
-    };
-    ids.retain(|it| own.iter().all(|own| *it != own.to_string()));
-    if ids.len() > MAX_ENTRIES_READ {
-        return true;
-    }
-
-    let entries = state.some_transactions(&ids).await;
-    entries.found.iter().any(may_change_objects) || !entries.unreadable.is_empty()
-}
-
-/// Returns true for an apply that was not refused.
-pub(super) fn may_change_objects(transaction: &Transaction) -> bool {
-    matches!(
-        transaction.kind,
-        TransactionKind::Apply | TransactionKind::Destroy
-    ) && transaction.status != Status::Rejected
 }

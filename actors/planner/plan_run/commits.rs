@@ -1,31 +1,19 @@
 //! Compares a plan with the work of other commits, and with the saved plan of its job.
 
 use super::others::{ConcurrentApplies, OtherJobs};
-use crate::branch::Scope;
 use crate::options::RunGoal;
 use crate::planner::gather::PlannedWork;
-use crate::planner::others::{self, MAX_NAMED};
-use crate::run::RunError;
-use crate::trunk::{CommitRelation, JobOrder, beyond_saved_plan, is_ranked};
-use pravo_model::transaction::short_hash;
-use pravo_model::{Address, Spelling};
-use pravo_plan::saved::Selection;
+use crate::planner::others;
+use crate::run::{RunError, beyond_saved_plan};
 use pravo_plan::{ObservedJobs, Plan, cover};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The resources that a plan changes, and the commits that last changed them.
-#[derive(Default)]
-struct Touched<'a> {
-    nodes: Vec<&'a Address>,
-    commits: BTreeSet<&'a str>,
-}
+use pravo_team::{JobOrder, Refusal, Scope, UndoneWork, is_ranked};
 
 impl OtherJobs<'_> {
     /// Fails before planning if a newer job has already started.
     pub(super) fn refuse_if_superseded(&self) -> Result<(), RunError> {
         match self.context.job_order() {
             Some(job_order) if !job_order.trunk.allows_older => {
-                job_order.refuse_if_superseded(&self.jobs.newest)
+                Ok(job_order.refuse_if_superseded(&self.jobs.newest)?)
             }
             _ => Ok(()),
         }
@@ -85,12 +73,14 @@ impl OtherJobs<'_> {
         running: &ConcurrentApplies,
         is_whole: bool,
     ) -> (ObservedJobs, Vec<String>) {
-        let scope = self.context.findings.branch.as_ref().map(|it| &it.scope);
+        // An apply that is running may have made a plan leave something out.
+        let scope = match self.context.scope_of(self.options) {
+            _ if is_whole => Scope::Whole,
+            Scope::Whole => Scope::Selected,
+            scope => scope,
+        };
         let alone = ObservedJobs {
-            is_whole,
-            is_all_merged_work: matches!(scope, Some(Scope::Merged(_)))
-                && matches!(self.options.selection, Selection::All),
-            is_selected: !is_whole && scope.is_none(),
+            scope,
             ..self.seen_alone()
         };
         let Some(job_order) = self
@@ -117,7 +107,7 @@ impl OtherJobs<'_> {
                 )
             });
 
-        let (undone, warnings) = self.undone_work(job_order, work);
+        let (undone, warnings) = self.undone_work(job_order, scope, work);
         let seen = ObservedJobs {
             newest: self.jobs.newest.clone(),
             digest,
@@ -134,34 +124,24 @@ impl OtherJobs<'_> {
         (seen, warnings)
     }
 
-    /// Returns a sentence on the newer work for which an apply is refused, and the warnings.
+    /// Returns the reason for which an unattended apply is refused, and the warnings.
     fn undone_work(
         &self,
         job_order: JobOrder<'_>,
+        scope: Scope,
         own: &PlannedWork,
-    ) -> (Option<String>, Vec<String>) {
-        let spelling = &self.context.graph.spelling;
-        let mut undone = None;
-        let mut warnings = Vec::new();
-        for (relation, work) in self.work_of_others(job_order, own) {
-            match relation {
-                CommitRelation::Newer => {
-                    undone = Some(work.sentence("which is newer than this one", spelling))
-                }
-                CommitRelation::Unrelated if !job_order.has_number() => {
-                    warnings.push(work.sentence("which this checkout does not contain", spelling));
-                }
-                CommitRelation::Unknown if !job_order.has_number() => {
-                    warnings.push(work.sentence(
-                        "and git can't tell if this checkout contains that",
-                        spelling,
-                    ));
-                }
-                _ => {}
+    ) -> (Option<Refusal>, Vec<String>) {
+        let graph = &self.context.graph;
+        let (mut undone, mut warnings) = (None, Vec::new());
+        for work in self.work_of_others(job_order, own) {
+            let sentence = work.sentence(&graph.spelling);
+            if work.is_newer() {
+                undone = Some(Refusal::Undoes(sentence));
+            } else {
+                warnings.push(sentence);
             }
         }
 
-        let graph = &self.context.graph;
         let has_edits = match others::forced_changes(
             graph,
             &graph.fingerprint,
@@ -172,11 +152,11 @@ impl OtherJobs<'_> {
             None => own.has_changes(),
         };
         if undone.is_none() && has_edits {
-            undone = job_order.behind(&self.jobs.newest);
+            undone = job_order.objection(&self.jobs.newest, scope);
         }
 
         if !job_order.refuses_older() {
-            warnings.splice(..0, undone.take());
+            warnings.splice(..0, undone.take().map(|it| it.to_string()));
         }
         (undone, warnings)
     }
@@ -185,35 +165,14 @@ impl OtherJobs<'_> {
         &'a self,
         job_order: JobOrder<'_>,
         own: &PlannedWork,
-    ) -> BTreeMap<CommitRelation, Touched<'a>> {
+    ) -> Vec<UndoneWork<'a>> {
         let changes = own.changes.iter().filter(|it| it.needs_consent());
         let branch = self.context.findings.branch.as_ref();
         let is_proven = |node| branch.is_some_and(|it| it.is_proven(node));
         let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
+
         let records = nodes.filter_map(|it| self.results.records.get(it));
         let stamped = records.filter_map(|it| Some((&it.addr, it.extras.commit.as_deref()?)));
-        let stamped = Vec::from_iter(stamped);
-        let relations = job_order.relations(stamped.iter().map(|(_, commit)| *commit).collect());
-
-        let mut by_relation = BTreeMap::<CommitRelation, Touched<'_>>::new();
-        for (node, commit) in stamped {
-            let work = by_relation.entry(relations[commit]).or_default();
-            work.nodes.push(node);
-            work.commits.insert(commit);
-        }
-        by_relation
-    }
-}
-
-impl Touched<'_> {
-    fn sentence(&self, ending: &str, spelling: &Spelling) -> String {
-        let nodes = spelling.few(self.nodes.iter().copied(), MAX_NAMED);
-        let first = short_hash(self.commits.first().unwrap_or(&""));
-        let others = if self.commits.len() > 1 {
-            "among others "
-        } else {
-            ""
-        };
-        format!("this plan changes {nodes}, last applied {others}from commit {first}, {ending}")
+        job_order.undone_work(&Vec::from_iter(stamped))
     }
 }

@@ -6,10 +6,10 @@ use crate::planner::gather::PlannedWork;
 use crate::planner::others::{self, MAX_NAMED};
 use crate::planner::results::PlanResults;
 use crate::run::RunError;
-use crate::trunk::JobOrder;
 use pravo_model::{Address, NewestJobMark};
 use pravo_plan::Plan;
 use pravo_store::RunningApply;
+use pravo_team::JobOrder;
 
 /// The maximum number of applies that get a warning of their own.
 const MAX_WARNINGS: usize = 3;
@@ -52,7 +52,9 @@ impl OtherJobs<'_> {
     pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
         match self.context.job_order() {
             Some(job_order) if job_order.applies_in_parts(self.options.lock_timeout) => {
-                job_order.split_older(self.jobs.running.clone()).0
+                job_order
+                    .split_older(self.jobs.running.clone(), RunningApply::holder)
+                    .0
             }
             _ => Vec::new(),
         }
@@ -100,7 +102,7 @@ impl OtherJobs<'_> {
         let applies_in_parts = job_order
             .is_some_and(|job_order| job_order.applies_in_parts(self.options.lock_timeout));
         let (older, rest) = match job_order {
-            Some(job_order) => job_order.split_older(all),
+            Some(job_order) => job_order.split_older(all, RunningApply::holder),
             None => (Vec::new(), all),
         };
         ConcurrentApplies {

@@ -6,14 +6,14 @@ use crate::testing::mortal::Life;
 use crate::testing::turnstile::Turnstile;
 use crate::testing::{SOURCE, World};
 use crate::{
-    Ancestry, Applied, CommitContent, CommitHeader, CommitRelation, CommitRole, ErrorKind,
-    HistoryGap, LoadedState, Options, PluginInfo, Replay, RunError, Session, SkippedEffects,
-    StateParts, TrunkOptions, codes,
+    Applied, CommitContent, ErrorKind, HistoryGap, LoadedState, Options, PluginInfo, Replay,
+    RunError, Session, SkippedEffects, StateParts, codes,
 };
 use crate::{Findings, RunPurpose};
 use pravo_model::transaction::Commit;
 use pravo_model::{ClockAndRng, Holder, HostId, ProcessStatus};
 use pravo_store::Processes;
+use pravo_team::{Ancestry, CommitHeader, CommitRelation, CommitRole, TrunkOptions};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -179,6 +179,7 @@ impl Job {
                 allows_older: false,
                 allows_skipped,
                 replaces: false,
+                first_plan: Arc::default(),
             }),
             ..Options::default()
         };

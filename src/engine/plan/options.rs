@@ -4,10 +4,11 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::run::BranchPart;
-use pravo_actors::{Options, RunGoal, RunPurpose, TrunkOptions, Waiting};
+use pravo_actors::{Options, RunGoal, RunPurpose, Waiting};
 use pravo_model::Address;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
+use pravo_team::TrunkOptions;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -168,6 +169,7 @@ impl PlanOptions {
             allows_older: self.allow_older,
             allows_skipped: self.allow_skipped,
             replaces: !self.replace.is_empty(),
+            first_plan: Default::default(),
         })
     }
 

@@ -15,6 +15,7 @@ use pravo_model::policy::Rule;
 use pravo_model::{CommandHints, Diagnostic, Event, Severity, Time};
 use pravo_plan::Change;
 use pravo_plan::saved::SavedPlanData;
+use pravo_team::FirstPlan;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -47,11 +48,13 @@ pub(crate) struct EarlierRounds {
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
     pub(super) limit: Option<Arc<SavedPlanData>>,
     pub(super) snapshots: Arc<Snapshots>,
+    pub(super) first_plan: Arc<FirstPlan>,
 }
 
 impl EarlierRounds {
     pub(crate) fn within(limit: Arc<SavedPlanData>) -> Self {
         Self {
+            first_plan: Arc::new(limit.plan.as_first_plan()),
             limit: Some(limit),
             ..Self::default()
         }

@@ -59,7 +59,8 @@ impl Run {
         options.last_check = self.last_check(changes, options.later.is_some());
 
         let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
-        let is_whole = plan.seen.is_whole && options.later.as_ref().is_none_or(Vec::is_empty);
+        let is_whole =
+            plan.seen.scope.is_whole() && options.later.as_ref().is_none_or(Vec::is_empty);
 
         // An object uses the output of another root until an apply has taken it away. So the old
         // reads are dropped only once the whole root is up to date.

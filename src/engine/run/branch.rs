@@ -17,6 +17,7 @@ use pravo_model::transaction::short_hash;
 use pravo_model::{Diagnostic, Mode, NewestJobMark, Outputs};
 use pravo_plan::saved::Selection;
 use pravo_spec::{CachedConfig, Specified};
+use pravo_team::{JobOrder, Refusal, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -122,6 +123,7 @@ pub(super) fn find(
                 closed: closed.iter().cloned().collect(),
                 is_shallow: is_shallow.map_err(|it| format!("-skip-unmerged: {it}"))?,
                 selection: pending_run.options.selection.clone(),
+                objection: objection_to_main(pending_run, &compared.newest),
                 ..main_checkout(context, top)
             };
             find_merged_work(pending_run, &compared, checkout)
@@ -157,6 +159,16 @@ pub(super) fn find_open(
     find_merged_work(pending_run, &compared, checkout).map(Some)
 }
 
+fn objection_to_main(pending_run: &PendingRun<'_>, newest: &NewestJobMark) -> Option<Refusal> {
+    let trunk = pending_run
+        .options
+        .trunk
+        .as_ref()
+        .filter(|it| !it.allows_older)?;
+    let holder = &pending_run.context.holder();
+    JobOrder { trunk, holder }.objection(newest, Scope::Main)
+}
+
 /// Describes the checkout in the directory `top` as that of main.
 fn main_checkout(context: &Context, top: &Path) -> MainCheckout {
     MainCheckout {
@@ -165,6 +177,7 @@ fn main_checkout(context: &Context, top: &Path) -> MainCheckout {
         closed: BTreeSet::new(),
         bases: BTreeMap::new(),
         is_shallow: false,
+        objection: None,
         files: ChangedFiles {
             untracked: BTreeSet::new(),
             top: top.to_owned(),

@@ -12,7 +12,7 @@ use crate::kind::OpenedState;
 use crate::providers::{installer, refuse_legacy_sources, sources, used_types};
 use pravo_actors::{
     Findings, LoadedState, Options, PluginInfo, Processes, RunError, RunGoal, SkippedEffects,
-    StateParts, TrunkOptions, WritePolicy, recovery,
+    StateParts, WritePolicy, recovery,
 };
 use pravo_model::policy::{Policies, Role};
 use pravo_model::{Event, Severity, Spelling};
@@ -20,6 +20,7 @@ use pravo_plan::{PendingTakeOver, Plan};
 use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, moves};
+use pravo_team::TrunkOptions;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -132,7 +133,7 @@ impl<'a> PendingRun<'a> {
         let mut is_of_commit = matches!(self.mode, StartMode::Whole);
         if let StartMode::Saved(must_be_current) = self.mode {
             let plan = must_be_current();
-            is_of_commit = !plan.is_destroy() && (plan.seen.is_whole || plan.seen.is_selected);
+            is_of_commit = !plan.is_destroy() && !plan.seen.scope.spares_branches();
             deciding_values = Some(plan.deciding_values.clone());
             plan_with_moved_records = checkout::check_saved(self, plan, &installed)?;
         } else {

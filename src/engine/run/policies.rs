@@ -186,7 +186,7 @@ impl Run {
         self.read_beside_plan(&plan)?;
 
         let mut recorded = Policies::new();
-        if !plan.is_destroy() && (plan.seen.is_whole || self.session().branch().is_some()) {
+        if !plan.is_destroy() && (plan.seen.scope.is_whole() || self.session().branch().is_some()) {
             recorded = self.recorded_policies()?;
             plan = self.with_policy_changes(plan, &recorded)?;
         }

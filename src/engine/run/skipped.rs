@@ -14,12 +14,11 @@ use super::pending::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
-use pravo_actors::{
-    CommitContent, CommitRange, CommitRole, HistoryGap, Replay, SkippedEffects, TrunkOptions,
-};
+use pravo_actors::{CommitContent, HistoryGap, Replay, SkippedEffects};
 use pravo_model::NewestJobMark;
 use pravo_model::newest::FinishedJob;
 use pravo_model::transaction::short_hash;
+use pravo_team::{CommitRange, CommitRole, TrunkOptions};
 use reader::{CommitReader, EvaluatedCommit};
 use std::collections::HashMap;
 use std::rc::Rc;

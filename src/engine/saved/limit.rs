@@ -23,7 +23,7 @@ use std::time::Duration;
 
 /// Returns true if a job applies all of a plan that answers for the whole root.
 pub(super) fn applies_to(saved: &SavedPlanData, options: &ApplyOptions) -> bool {
-    let is_whole = saved.plan.seen.is_whole && matches!(options.selection, Selection::All);
+    let is_whole = saved.plan.seen.scope.is_whole() && matches!(options.selection, Selection::All);
     options.sequence.is_some() && is_whole && !saved.plan.is_destroy()
 }
 
@@ -96,7 +96,7 @@ pub(super) fn refuse_if_overtaken(
     request: &Request,
 ) -> Result<(), Error> {
     let turn = PreviewedTurn {
-        trunk: &request.trunk(context, plan.changes.iter()),
+        trunk: &request.trunk(context, plan, plan.changes.iter()),
         locker: &run.locker,
         preview: plan,
     };

@@ -13,7 +13,7 @@ use pravo_store::{CopyReport, Locker, ObjectStore, Overwrite, Problem, State};
 use std::path::{Path, PathBuf};
 
 /// The names in the directory of a state.
-const NAMES: [&str; 9] = [
+const NAMES: [&str; 10] = [
     "meta.json",
     "newest.json",
     "outputs.json",
@@ -21,6 +21,7 @@ const NAMES: [&str; 9] = [
     "txn",
     "locks",
     "plans",
+    "applied",
     "policies",
     "access",
 ];

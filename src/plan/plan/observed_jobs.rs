@@ -1,20 +1,16 @@
 //! Records how far the other jobs on a state had got when a plan was made.
 
 use pravo_model::{NewestJobMark, TransactionId};
+use pravo_team::{Refusal, Scope};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The facts by which an apply tells if another job has got ahead of its plan.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ObservedJobs {
-    /// True if the plan covers the whole root, and not a part that the user has selected.
-    pub is_whole: bool,
-    /// True if the plan is a part that `-only` or `-except` has selected, and not that of a branch.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_selected: bool,
-    /// True if the plan covers the whole root but the work of unmerged branches.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_all_merged_work: bool,
+    /// The part of the root that the plan answers for.
+    #[serde(flatten)]
+    pub scope: Scope,
     /// The work of unmerged branches that the plan undoes, by the description of the branch.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub undone_branches: BTreeMap<String, BTreeSet<String>>,
@@ -40,7 +36,7 @@ pub struct ObservedJobs {
     /// The running applies of older jobs that have no edit left to apply.
     #[serde(skip)]
     pub harmless: BTreeSet<TransactionId>,
-    /// The work of newer commits that the plan undoes, as a sentence.
+    /// The reason why an unattended apply must not make the changes of the plan.
     #[serde(skip)]
-    pub undone: Option<String>,
+    pub undone: Option<Refusal>,
 }

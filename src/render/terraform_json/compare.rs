@@ -71,8 +71,9 @@ pub fn compare(plan: &Plan, ours: &Value, theirs: &Value) -> PlanComparison {
         };
 
         // With `-target` or `-destroy`, only pravo lists the other resources.
-        let is_left_out =
-            theirs.is_null() && !is_change(ours) && (!plan.seen.is_whole || plan.is_destroy());
+        let is_left_out = theirs.is_null()
+            && !is_change(ours)
+            && (!plan.seen.scope.is_whole() || plan.is_destroy());
         let found = match pair.difference(tool) {
             _ if is_left_out => None,
             Some(text) => Some((

@@ -3,8 +3,8 @@
 use super::{Contents, CopyReport, LOG, Overwrite, contents, copy_head, mirror};
 use crate::state::{POLICIES, address_of, policy_key, record_key};
 use crate::{
-    Error, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, VerifyFinding, Versioned,
-    WriteOutcome,
+    APPLIED, Error, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, VerifyFinding,
+    Versioned, WriteOutcome,
 };
 use pravo_model::diagnostic::few;
 use pravo_model::policy::{Policies, Policy};
@@ -129,6 +129,7 @@ impl Locker {
             overwrite_object(state, OUTPUTS, outputs.to_text()).await?;
         }
         copy_log(source, state).await?;
+        copy_applied_plans(source, state).await?;
         // The seals of a sealed state are bound to its lineage.
         if state.meta().is_some_and(|meta| !meta.sealed) {
             copy_head(source.objects().as_ref(), state.objects().as_ref()).await?;
@@ -334,6 +335,15 @@ fn may_remove(txn: &Transaction) -> bool {
         TransactionKind::Plan | TransactionKind::Edit => txn.changes.iter().any(removes),
         TransactionKind::Apply | TransactionKind::Destroy | TransactionKind::Import => true,
     }
+}
+
+/// Copies the notes of applied plans that a state lacks.
+async fn copy_applied_plans(source: &State, state: &State) -> Result<(), Error> {
+    let mut from = contents(source.objects().as_ref(), &[APPLIED]).await?;
+    let known = BTreeSet::from_iter(state.keys(APPLIED, ".json").await?);
+    from.retain(|key, _| key.starts_with(APPLIED) && !known.contains(key));
+    mirror(&from, &Contents::new(), state.objects().as_ref()).await?;
+    Ok(())
 }
 
 /// Copies the transactions that a state lacks or can't read. The others stay: one that was running

@@ -28,6 +28,13 @@ pub struct RunningApply {
 }
 
 /// Formats it as `the apply of commit HASH (WHO on HOST)`.
+impl RunningApply {
+    /// Returns the job that runs it.
+    pub fn holder(&self) -> &pravo_model::Holder {
+        &self.lock.holder
+    }
+}
+
 impl fmt::Display for RunningApply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let holder = &self.lock.holder;

@@ -7,6 +7,9 @@ use pravo_model::transaction::{Authorship, Status, TouchedNode, Transaction};
 use pravo_model::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// With more new entries in the log than this, reading them would cost more than it can save.
+const MAX_ENTRIES_READ: usize = 4;
+
 impl State {
     /// Returns the transaction with this id, or `None` if it is not in the log.
     ///
@@ -47,6 +50,22 @@ impl State {
 
         let id = |key: &String| Some(key.strip_prefix("txn/")?.strip_suffix(".json")?.to_owned());
         Ok(keys.iter().rev().filter_map(id).collect())
+    }
+
+    /// Returns false only if the log shows no other apply that has begun its work since `start`.
+    ///
+    /// The log may have been pruned, so that answer may only save a read or a warning.
+    pub async fn may_have_apply_since(&self, start: &str, own: Option<&TransactionId>) -> bool {
+        let Ok(mut ids) = self.transaction_ids_after(start).await else {
+            return true;
+        };
+        ids.retain(|it| own.is_none_or(|own| it != own.as_str()));
+        if ids.len() > MAX_ENTRIES_READ {
+            return true;
+        }
+
+        let entries = self.some_transactions(&ids).await;
+        entries.found.iter().any(Transaction::may_change_objects) || !entries.unreadable.is_empty()
     }
 
     /// Reads the transactions with these IDs, in that order.

@@ -77,10 +77,24 @@ fn a_move_needs_no_family_and_that_of_a_killed_apply_is_taken_over() {
 }
 
 #[test]
-fn only_an_object_of_a_listed_type_is_read_again_before_its_update() {
+fn an_apply_that_has_not_waited_reads_only_listed_types_again_before_an_update() {
+    for (setting, reads) in [("", 1), (FAMILY, 2)] {
+        let estate = folder_with(setting, &thing("group", "size = 1"));
+        estate.apply();
+        write(&estate, &thing("group", "size = 2"));
+
+        estate.forget();
+        estate.ends(0, "apply -auto-approve");
+        assert_eq!(estate.asked("read").len(), reads);
+    }
+}
+
+#[test]
+fn a_saved_plan_reads_each_object_again_before_its_update() {
     // The provider keeps a `mode` that the text does not set, and would remove such a `note`.
     for (setting, edited, code, reads, deeds) in [
-        ("", "note", 0, 0, 1),
+        ("", "note", 3, 1, 0),
+        ("", "mode", 0, 1, 1),
         (FAMILY, "note", 3, 1, 0),
         (FAMILY, "mode", 0, 1, 1),
     ] {

@@ -199,6 +199,7 @@ fn a_refused_update_or_delete_leaves_the_plan_good_unless_a_read_finds_a_change(
     estate.ends(0, "plan -out p");
     estate.rules = json!([
         {"call": "apply", "error": "half done"},
+        {"call": "read", "times": 1},
         {"call": "read", "set": {"note": "new"}},
     ]);
     has(

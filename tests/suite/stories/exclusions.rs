@@ -4,7 +4,7 @@
 //! entry here, and keep the script.
 
 use super::evidence::Evidence;
-use super::script::{Command, Flags, Route, Shape};
+use super::script::Shape;
 use crate::support::judge::{Invariant, Object, Verb, Violation};
 
 pub(super) struct Exclusion {
@@ -51,40 +51,6 @@ pub(super) const EXCLUSIONS: &[Exclusion] = &[
         invariant: Invariant::Outputs,
         what: "",
         fits: |seen| seen.job.flags.skips_unmerged && seen.job.flags.selection().is_some(),
-    },
-    Exclusion {
-        name: "new-plan-of-an-older-commit-undoes-a-newer-one",
-        invariant: Invariant::Contained,
-        what: UNDONE,
-        fits: |seen| {
-            let is_plain_main = seen.job.branch.is_none() && !seen.job.flags.skips_unmerged;
-            is_plain_main && seen.command.is_old_job() && seen.route != Route::Direct
-        },
-    },
-    Exclusion {
-        name: "late-job-undoes-a-commit-that-its-clone-lacks",
-        invariant: Invariant::Contained,
-        what: UNDONE,
-        fits: |seen| {
-            let is_plain_main = seen.job.branch.is_none() && !seen.job.flags.skips_unmerged;
-            is_plain_main && matches!(seen.command, Command::LateJob(_))
-        },
-    },
-    Exclusion {
-        name: "late-job-with-skip-unmerged-undoes-a-removal",
-        invariant: Invariant::Contained,
-        what: "the work of others: Create",
-        fits: |seen| seen.job.flags.skips_unmerged && seen.command.is_old_job(),
-    },
-    Exclusion {
-        name: "saved-plan-outlasts-a-newer-target-with-skip-unmerged",
-        invariant: Invariant::Contained,
-        what: UNDONE,
-        fits: |seen| {
-            let both = [seen.job.flags, seen.repository.old_job(0).flags];
-            let has_both_flags = |it: &Flags| it.skips_unmerged && it.selection().is_some();
-            seen.job.is_delayed && both.iter().any(has_both_flags)
-        },
     },
     Exclusion {
         name: "turn-of-opentofu-drops-the-notes-of-a-branch",

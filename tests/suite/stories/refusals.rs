@@ -28,13 +28,13 @@ const REASONS: &[Reason] = &[
     ("this branch needs", is_beside_other_work),
     ("the selected resources need", is_beside_other_work),
     ("a branch has moved", |it| it.repository.has_unmerged_work()),
-    ("which is newer than this checkout", |it| it.job.is_old),
     ("is not live in full", |it| {
         it.repository.has_unmerged_work() || it.job.is_old
     }),
     ("to go back on purpose, pass -allow-older", |it| {
         it.job.is_old
     }),
+    ("from this one, pass -allow-older", |it| it.job.is_old),
     ("may be declared only after an apply", |it| {
         it.line.is_import() && it.root.has_rounds()
     }),

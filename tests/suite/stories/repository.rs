@@ -132,6 +132,12 @@ impl Repository {
         self.base_of(job).number < self.main.number
     }
 
+    /// Returns true if a later commit of `main` than that of a job has been applied.
+    pub(super) fn has_later_apply(&self, job: &Job) -> bool {
+        let last_whole = self.last_whole.as_ref().map_or(0, |it| it.commit.number);
+        self.last_written.max(last_whole) > job.commit.number
+    }
+
     /// Returns true if a branch that `main` lacks has edited a block.
     pub(super) fn is_edited_elsewhere(&self, number: usize) -> bool {
         self.unmerged().any(|it| it.edited.contains(&number))
@@ -281,8 +287,7 @@ impl Repository {
             return false;
         }
 
-        // A saved plan is stale once "another commit has been applied, and git does not show that
-        // your commit contains it".
+        // A saved plan stops once a commit that it does not contain has written.
         if job.is_delayed && self.last_written > job.commit.number {
             return true;
         }

@@ -1,12 +1,12 @@
 //! Takes the turn of a job whose plan has no actors: a preview of one of many roots, or a file.
 
-use super::{NewestClaim, has_missed, note_finished};
+use super::{claim_of, has_missed, note_finished, write_mark};
 use crate::run::RunError;
-use crate::trunk::{JobOrder, TrunkOptions};
 use pravo_model::Time;
 use pravo_model::policy::Rules;
 use pravo_plan::Plan;
-use pravo_store::Locker;
+use pravo_store::{Locker, RunningApply};
+use pravo_team::{JobOrder, TrunkOptions};
 
 /// The turn of a job in one root that it has previewed.
 pub struct PreviewedTurn<'a> {
@@ -25,10 +25,10 @@ impl PreviewedTurn<'_> {
     /// # Errors
     /// Fails if a newer job has started, or if the state can't be read or written.
     pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
-        let Some(claim) = NewestClaim::new(self.job_order(), self.preview, None) else {
+        let Some(claim) = claim_of(self.job_order(), self.preview, None) else {
             return Ok(false);
         };
-        Ok(claim.mark(self.locker, now).await? && self.is_overtaken(rules).await?)
+        Ok(write_mark(&claim, self.locker, now).await? && self.is_overtaken(rules).await?)
     }
 
     /// Like [`PreviewedTurn::claim`], without the mark.
@@ -43,7 +43,7 @@ impl PreviewedTurn<'_> {
         // The locks come first, so that an apply which ends in between shows in the records.
         let listing = locker.lock_listing().await?;
         let running = locker.running_applies(&listing);
-        let (older, _) = self.job_order().split_older(running);
+        let (older, _) = self.job_order().split_older(running, RunningApply::holder);
         Ok(!older.is_empty()
             || has_missed(locker, rules, preview, listing).await?
             || self.has_newer_records().await?)

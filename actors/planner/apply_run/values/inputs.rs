@@ -77,7 +77,7 @@ impl ApplyRun<'_> {
             .map(|it| (it.addr.clone(), inputs.contains(&it.addr)))
             .collect();
 
-        if self.plan.seen.is_whole && !self.plan.is_destroy() {
+        if self.plan.seen.scope.is_whole() && !self.plan.is_destroy() {
             self.removed_by_others = self.missing_resources(records);
         }
     }

@@ -15,7 +15,7 @@ use pravo_model::meta::Cloud;
 use pravo_model::{Diagnostic, Mode, Record, StateLocation};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{SHELTER, Tfstate};
-use pravo_store::{META, NEWEST, OUTPUTS, ObjectStore, RECORDS, State};
+use pravo_store::{APPLIED, META, NEWEST, OUTPUTS, ObjectStore, RECORDS, State};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -328,7 +328,7 @@ fn chosen(context: &Context) -> Result<String, Error> {
 }
 
 /// The directories of a state that is not sealed.
-const DIRECTORIES: [&str; 5] = [RECORDS, "txn/", "locks/", "plans/", "policies/"];
+const DIRECTORIES: [&str; 6] = [RECORDS, APPLIED, "txn/", "locks/", "plans/", "policies/"];
 
 /// Removes the directories of a deleted workspace. One that holds a file of somebody else stays.
 fn remove_directories(context: &Context, settings: &Settings) {

@@ -1,6 +1,6 @@
 //! The answers of git that all roots and rounds of one project need.
 
-use pravo_actors::CommitHeader;
+use pravo_team::CommitHeader;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Mutex;

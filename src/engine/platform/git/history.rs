@@ -1,7 +1,7 @@
 //! Asks git which of two commits is the newer. Whatever it can't prove is unknown.
 
 use super::{Git, is_hash};
-use pravo_actors::{Ancestry, CommitHeader, CommitRelation};
+use pravo_team::{Ancestry, CommitHeader, CommitRelation};
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
 

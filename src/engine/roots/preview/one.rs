@@ -120,7 +120,7 @@ impl Previewer<'_> {
         )?;
 
         match planned.as_document().plan().seen.undone.clone() {
-            Some(sentence) => Err(pravo_actors::older_commit(sentence).into()),
+            Some(refusal) => Err(pravo_actors::RunError::from(refusal).into()),
             None => Ok(planned),
         }
     }

@@ -57,8 +57,10 @@ impl Scope {
             _ => (graph.all.clone(), graph.all.clone()),
         };
 
-        // The flag leaves branches alone, "except the resources of --only".
-        let claimed = flags.target.filter(|_| flags.skips_unmerged && !job.is_old);
+        // The flag leaves branches alone, "except the resources of --only". Only a later job of
+        // `main` can show that an old one should no longer ask for that.
+        let may_claim = flags.skips_unmerged && !repository.has_later_apply(job);
+        let claimed = flags.target.filter(|_| may_claim);
         let claimed = claimed.map(|it| graph.named(it)).unwrap_or_default();
         let foreign = &graph.filter(|it| repository.is_foreign(job, it.instance)) - &claimed;
 

@@ -1,6 +1,6 @@
 //! Finds the commits that a job skips: those before its own whose jobs have not run.
 
-use super::{JobOrder, TrunkOptions};
+use crate::{JobOrder, TrunkOptions};
 use pravo_model::newest::{FinishedJob, UnfinishedJob};
 use pravo_model::{Holder, NewestJobMark};
 
