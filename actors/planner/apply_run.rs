@@ -209,7 +209,9 @@ async fn apply_part(
         &plan.changes,
         &plan.planned_states,
     );
+    let saved_changes = plan.changes.iter().filter(|it| is_saved && it.is_change());
     let mut run = ApplyRun {
+        saved_changes: saved_changes.map(|it| it.address.clone()).collect(),
         context,
         inbox,
         first_actor,
@@ -270,6 +272,8 @@ struct ApplyRun<'a> {
     is_saved: bool,
     /// True if it has waited for a lock.
     has_waited: bool,
+    /// The nodes that this apply of a saved plan is to change.
+    saved_changes: BTreeSet<Address>,
     /// The work of the earlier applies of a saved plan.
     earlier_parts: AppliedPlan,
     /// The digests of the outputs that it has written beside other branches.

@@ -7,7 +7,6 @@
 use super::ApplyRun;
 use crate::run::RunError;
 use pravo_model::applied_plan::{AppliedPart, AppliedPlan};
-use std::collections::BTreeSet;
 
 impl ApplyRun<'_> {
     /// Returns what the copies of a saved plan have done so far.
@@ -21,13 +20,13 @@ impl ApplyRun<'_> {
         let state = self.context.locker.state();
         let applied = state.applied_plan(&self.plan.digest()).await?;
 
-        let pending = self.changes().filter(|it| it.is_change());
-        let pending = BTreeSet::from_iter(pending.map(|it| &it.address));
-
         // A plan with applied parts has no tasks left either, but its outputs may still be due.
         let has_only_outputs = self.tasks.is_empty() && self.plan.applied_changes.is_empty();
         let is_repeated = |earlier: &&AppliedPart| {
-            earlier.changes.iter().any(|it| pending.contains(it))
+            earlier
+                .changes
+                .iter()
+                .any(|it| self.saved_changes.contains(it))
                 || has_only_outputs && earlier.succeeded
         };
 
@@ -50,7 +49,7 @@ impl ApplyRun<'_> {
 
         let changed = self.tasks.iter().filter(|task| {
             let written = task.report.as_ref().and_then(|it| it.written.as_ref());
-            let is_change = task.target.as_ref().is_some_and(|it| it.change.is_change());
+            let is_change = self.saved_changes.contains(&task.address);
             is_change && written.is_some() && written != self.plan.expects.get(&task.address)
         });
         let part = AppliedPart {
