@@ -13,7 +13,11 @@ use std::time::Duration;
 fn cost(estate: &Estate, server: &Server, line: &str) -> (Vec<String>, usize) {
     let mut log = traffic(estate, server, line);
     log.retain(|(request, _)| !request.starts_with("LIST"));
-    let name = |request: &str| request.split_inclusive("txn/").next().unwrap().to_owned();
+    let name = |request: &str| {
+        let request = request.split_inclusive("txn/").next().unwrap();
+        let request = request.split_inclusive("applied/").next().unwrap();
+        request.to_owned()
+    };
     let mut requests: Vec<String> = log.iter().map(|(request, _)| name(request)).collect();
     requests.sort();
     (requests, log.iter().map(|(_, bytes)| bytes).sum())
